@@ -44,6 +44,20 @@ final class RecordVerbs {
                                     .number(read.offset())
                                     .number(read.maxBytes()));
 
+    static final VerbRow<PlacedRead> READX =
+            new VerbRow<>(
+                    PlacedRead.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.BATCH,
+                    "READX <topic> <segment> <offset> <maxBytes>",
+                    in -> new PlacedRead(in.name(), in.integer(), in.number(), in.integer()),
+                    (read, out) ->
+                            out.number(read.segment())
+                                    .number(read.offset())
+                                    .number(read.maxBytes()));
+
     static final VerbRow<RecordCommand.Get> GETR =
             new VerbRow<>(
                     RecordCommand.Get.class,

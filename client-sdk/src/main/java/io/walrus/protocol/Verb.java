@@ -440,6 +440,7 @@ public enum Verb {
     DIGEST(BackupVerbs.DIGEST),
     KREADERS(RecordVerbs.KREADERS),
     KGROUP(RecordVerbs.KGROUP),
+    READX(RecordVerbs.READX),
     UPGRADE(
             Command.Upgrade.class,
             Effect.REPEATABLE,

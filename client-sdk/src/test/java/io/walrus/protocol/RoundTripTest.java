@@ -204,6 +204,7 @@ class RoundTripTest {
                                         .ofMaxSize(4))
                         .as(RecordCommand.Append::new),
                 Combinators.combine(topic, segment, offset, small).as(RecordCommand.Read::new),
+                Combinators.combine(topic, segment, offset, small).as(PlacedRead::new),
                 Combinators.combine(topic, offset).as(RecordCommand.Locate::new),
                 Combinators.combine(topic, segment, offset).as(RecordCommand.OffsetOf::new),
                 topic.map(RecordCommand.Offsets::new),

@@ -52,7 +52,7 @@ final class ModuleMap {
             cli.load                : client protocol
             cli                     : client protocol text cli.load
 
-            node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing node.coordinator client node.plane node.retention node.segment
+            node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing node.coordinator client node.plane node.retention node.segment node.read
             node.console            : node.access node.task node.observe protocol metadata node.plane node.segment node.storage
             node.options            : metadata text wal
             node.access             : protocol text
@@ -61,23 +61,24 @@ final class ModuleMap {
             node.storage            : node.task wal metadata metadata.lease protocol
             node.peer               : node.task text protocol client metadata metadata.raft.transport
             node.wait               : node.task node.peer metadata protocol
-            node.append             : node.wait node.task node.storage node.peer metadata metadata.lease protocol node.segment node.cursor node.upgrade
+            node.append             : node.wait node.task node.storage node.peer metadata metadata.lease protocol node.segment node.cursor node.upgrade node.read
             node.upgrade            : node.task node.segment metadata protocol
             node.segment            : node.task node.storage metadata metadata.lease wal protocol
             node.replica            : node.task node.segment node.storage node.peer metadata metadata.lease wal protocol
-            node.cursor             : node.task node.replica node.segment node.storage node.peer metadata metadata.lease protocol node.upgrade
-            node.coordinator        : metadata metadata.lease node.append node.segment node.storage node.task protocol
-            node.group              : node.task node.cursor node.append node.segment node.storage metadata client protocol node.coordinator
+            node.read               : node.segment node.storage node.peer metadata metadata.lease protocol
+            node.cursor             : node.task node.replica node.segment node.storage node.peer metadata metadata.lease protocol node.upgrade node.read
+            node.coordinator        : metadata metadata.lease node.append node.segment node.storage node.task protocol node.read
+            node.group              : node.task node.cursor node.append node.segment node.storage metadata client protocol node.coordinator node.read
             node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
             node.topic              : metadata node.replica node.segment node.storage node.task node.upgrade protocol
-            node.plane              : client metadata node.append node.commit node.cursor node.group node.segment node.storage node.topic protocol
-            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade node.coordinator client node.plane node.topic
+            node.plane              : client metadata node.append node.commit node.cursor node.group node.segment node.storage node.topic protocol node.read
+            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade node.coordinator client node.plane node.topic node.read
             node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client node.membership node.plane node.segment
-            node.commit             : metadata node.segment protocol node.upgrade node.coordinator node.storage
+            node.commit             : metadata node.segment protocol node.upgrade node.coordinator node.storage node.read
             node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease node.routing node.storage
             node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task node.kafka.group node.upgrade client node.plane node.topic
             node.kafka.api          : metadata metadata.raft metadata.lease node.routing node.spi node.storage node.task protocol node.plane
-            node.kafka.data         : node.wait metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol node.protocol node.spi client node.plane
+            node.kafka.data         : node.wait metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol node.protocol node.spi client node.plane node.read
             node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.routing node.spi node.coordinator node.plane node.storage node.topic
             node.spi                : metadata metadata.raft metadata.lease node.access node.observe node.protocol node.routing node.storage node.task
             node.demo               : client cli protocol

@@ -68,7 +68,7 @@ final class Convergence {
             if (stuck.isPresent()) {
                 return Optional.of("node " + machine.id + " has not answered " + stuck.get());
             }
-            if (!node.get().store().replicas().cursors().damaged().isEmpty()) {
+            if (!node.get().store().cursors().damaged().isEmpty()) {
                 return Optional.of("node " + machine.id + " has a damaged cursor log");
             }
             if (!node.get().plane().stalls().isEmpty()
@@ -107,6 +107,7 @@ final class Convergence {
         if (segment.state() == SegmentState.OPEN
                 && !node(segment.leaderNode())
                         .store()
+                        .writers()
                         .isTopicEnd(StoredSegment.of(topic, segment.number()), segment.epoch())) {
             return Optional.of("is not writable");
         }
@@ -123,7 +124,12 @@ final class Convergence {
         StoredSegment stored = StoredSegment.of(topic, segment.number());
         long count =
                 segment.count()
-                        .orElseGet(() -> node(segment.leaderNode()).store().readableCount(stored));
+                        .orElseGet(
+                                () ->
+                                        node(segment.leaderNode())
+                                                .store()
+                                                .reads()
+                                                .readableCount(stored));
         Set<List<ByteBuffer>> copies = new HashSet<>();
         for (int holder : segment.holders(cluster.consensus.state())) {
             List<ByteBuffer> copy = read(node(holder), stored, count);

@@ -5,7 +5,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.storage.ProducerHistoryFormat;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;

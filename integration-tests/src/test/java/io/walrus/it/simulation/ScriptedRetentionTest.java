@@ -6,6 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.read.FirstAppendTime;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
@@ -13,7 +14,6 @@ import io.walrus.protocol.Retention;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -113,12 +113,13 @@ final class ScriptedRetentionTest {
                     roll(script);
 
                     for (Node node : script.cluster.serving()) {
-                        CompletableFuture<Long> dated =
+                        var dated = new FirstAppendTime();
+                        var unused =
                                 node.store()
-                                        .timeOf(StoredSegment.of(topic(script), 1), 1)
-                                        .toCompletableFuture();
+                                        .reads()
+                                        .read(StoredSegment.of(topic(script), 1), 1, dated);
                         time.runFor(10);
-                        assertThat(dated.getNow(0L)).isBetween(now, now + 1_000);
+                        assertThat(dated.millis().orElse(0)).isBetween(now, now + 1_000);
                     }
                 });
     }

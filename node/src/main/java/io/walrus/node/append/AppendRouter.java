@@ -235,7 +235,7 @@ public final class AppendRouter {
             if (last.leaderNode() != self.nodeId()) {
                 return new Route.Remote(segment, last.leaderNode());
             }
-            return store.isWritable(segment)
+            return store.writers().isWritable(segment)
                     ? new Route.Local(segment, last.epoch())
                     : new Route.Opening(segment);
         }
@@ -243,10 +243,11 @@ public final class AppendRouter {
         /** After a failure, the next tick or change of the topic tries again. */
         @Override
         public void open(StoredSegment segment) {
-            store.ensureWritable(segment)
+            store.writers()
+                    .ensureWritable(segment)
                     .thenRun(
                             () -> {
-                                if (store.isWritable(segment)) {
+                                if (store.writers().isWritable(segment)) {
                                     flush(topic);
                                 }
                             });
@@ -276,7 +277,7 @@ public final class AppendRouter {
                 ProducerHistory earlier,
                 AppendPipeline pipeline,
                 Consumer<AppendOutcome> whenDone) {
-            return store.append(segment, request, earlier, pipeline, whenDone);
+            return store.writers().append(segment, request, earlier, pipeline, whenDone);
         }
 
         @Override

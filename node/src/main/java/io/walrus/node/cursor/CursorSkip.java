@@ -9,6 +9,7 @@ import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.read.TopicReads;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -61,20 +62,19 @@ public final class CursorSkip {
      */
     private CompletionStage<CursorPosition> standsAt(ClusterMetadata view, TopicMetadata topic) {
         Optional<SegmentMetadata> lost =
-                TopicEntries.firstUncounted(topic).filter(segment -> segment.isLost(view));
+                CursorSource.firstUncounted(topic).filter(segment -> segment.isLost(view));
         if (lost.isPresent()) {
             return CompletableFuture.completedFuture(
                     new CursorPosition(lost.get().number() + 1, 0));
         }
-        TopicEntries entries = cursors.entries(StoredTopic.of(topic));
-        return entries.cursor(entries.term());
+        return cursors.position(StoredTopic.of(topic));
     }
 
     private static CursorPosition nextHeld(
             ClusterMetadata view, TopicMetadata topic, CursorPosition at) {
-        CursorPosition next = TopicEntries.skipSealedEnds(topic, at);
+        CursorPosition next = TopicReads.skipSealedEnds(topic, at);
         while (topic.segment(next.segment()).filter(segment -> segment.isLost(view)).isPresent()) {
-            next = TopicEntries.skipSealedEnds(topic, new CursorPosition(next.segment() + 1, 0));
+            next = TopicReads.skipSealedEnds(topic, new CursorPosition(next.segment() + 1, 0));
         }
         return next;
     }
@@ -109,7 +109,7 @@ public final class CursorSkip {
             return new Reply.Place(to.segment(), to.offset());
         }
         if (outcome instanceof Outcome.Refused refused && isOfAnotherOwner(refused.code())) {
-            throw new TopicEntries.NotOwnerException(topic.name(), "");
+            throw new CursorSource.NotOwnerException(topic.name(), "");
         }
         if (outcome instanceof Outcome.Refused refused
                 && refused.code() == RefusalCode.CURSOR_BEYOND) {

@@ -2,7 +2,11 @@ package io.walrus.node.cursor;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.node.read.EntryCollector;
+import io.walrus.node.read.EntryForm;
+import io.walrus.node.read.ReadBatch;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Failures;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;
 import java.util.ArrayDeque;
@@ -11,7 +15,6 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -56,24 +59,10 @@ public final class SharedCursor {
 
         CompletionStage<Void> moveCursor(int term, CursorPosition place);
 
-        CompletionStage<ReadResult> read(
-                int term, CursorPosition place, int entriesMax, int bytesMax);
+        CompletionStage<ReadBatch> read(int term, CursorPosition place, EntryCollector collector);
 
         /** How many entries between two places are not kept any more. */
         long removedBetween(CursorPosition from, CursorPosition next);
-    }
-
-    /**
-     * Entries from {@code from} on, which may be in a later segment than the requested position.
-     */
-    public record ReadResult(CursorPosition from, List<Buffer> entries) {
-        public CursorPosition next() {
-            return new CursorPosition(from.segment(), from.offset() + entries.size());
-        }
-
-        ReadResult first(int count) {
-            return entries.size() <= count ? this : new ReadResult(from, entries.subList(0, count));
-        }
     }
 
     @FunctionalInterface
@@ -152,9 +141,6 @@ public final class SharedCursor {
 
     private final Source source;
 
-    /** The same entries as stored records. */
-    private final Source records;
-
     private final BooleanSupplier isAtLeastOnce;
     private final Runnable isBehind;
     private final Deque<Read> reads = new ArrayDeque<>();
@@ -197,11 +183,7 @@ public final class SharedCursor {
      *     #settle} later
      */
     SharedCursor(Source source, BooleanSupplier isAtLeastOnce, Runnable isBehind) {
-        this(source, source, isAtLeastOnce, isBehind);
-    }
 
-    SharedCursor(Source source, Source records, BooleanSupplier isAtLeastOnce, Runnable isBehind) {
-        this.records = records;
         this.source = source;
         this.isAtLeastOnce = isAtLeastOnce;
         this.isBehind = isBehind;
@@ -332,16 +314,20 @@ public final class SharedCursor {
         missed = place == null ? 0 : missed;
         CompletionStage<CursorPosition> at =
                 place == null ? source.cursor(term) : CompletableFuture.completedFuture(place);
-        Source entries = first.asRecords() ? records : source;
-        return at.thenCompose(from -> entries.read(term, from, wanted, first.bytesMax()))
+        // The reply to GETR has only the place after its last record.
+        EntryCollector collector =
+                first.asRecords()
+                        ? EntryCollector.consecutive(EntryForm.RECORD, wanted, first.bytesMax())
+                        : EntryCollector.of(EntryForm.PAYLOAD, wanted, first.bytesMax());
+        return at.thenCompose(from -> source.read(term, from, collector))
                 .thenApply(found -> found.first(wantedBy(stillThere(served))))
                 .thenCompose(found -> store(found, storesFirst))
                 .whenComplete(
                         (found, failure) -> {
                             if (failure == null) {
                                 CursorPosition from = at.toCompletableFuture().join();
-                                missed += source.removedBetween(from, found.from());
-                                place = first.takes() ? found.next() : found.from();
+                                missed += source.removedBetween(from, found.start());
+                                place = first.takes() ? found.next() : found.start();
                                 note(first.takes() && !storesFirst ? found.entries().size() : 0);
                                 if (first.takes() && !found.entries().isEmpty()) {
                                     tellMissed(served.get(0).reader());
@@ -351,8 +337,11 @@ public final class SharedCursor {
                                 }
                                 handOut(served, found.entries());
                             } else {
-                                forgetUnlessBehind(cause(failure));
-                                served.forEach(read -> read.reader().done(null, cause(failure)));
+                                forgetUnlessBehind(Failures.causeOf(failure));
+                                served.forEach(
+                                        read ->
+                                                read.reader()
+                                                        .done(null, Failures.causeOf(failure)));
                             }
                         });
     }
@@ -433,13 +422,13 @@ public final class SharedCursor {
      * that they do not come again.
      */
     private synchronized void forgetUnlessBehind(Throwable failure) {
-        if (unstored == 0 || failure instanceof TopicEntries.NotOwnerException) {
+        if (unstored == 0 || failure instanceof CursorSource.NotOwnerException) {
             place = null;
             unstored = 0;
         }
     }
 
-    private CompletionStage<ReadResult> store(ReadResult found, boolean takes) {
+    private CompletionStage<ReadBatch> store(ReadBatch found, boolean takes) {
         return takes && !found.entries().isEmpty()
                 ? source.moveCursor(term, found.next()).thenApply(stored -> found)
                 : CompletableFuture.completedFuture(found);
@@ -481,12 +470,6 @@ public final class SharedCursor {
                 reads.addFirst(served.get(i));
             }
         }
-    }
-
-    private static Throwable cause(Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null
-                ? failure.getCause()
-                : failure;
     }
 
     /** The next segment, and with it the owner of the cursor, is not known yet. */

@@ -8,6 +8,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
+import io.walrus.node.read.TopicReads;
 import io.walrus.node.replica.Replication;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.StoredSegment;
@@ -34,7 +35,7 @@ public final class SharedCursors implements Rollover.Cursors {
     private final MetadataService metadata;
     private final Replication replicas;
     private final WriteGate gate;
-    private final SegmentReader reads;
+    private final TopicReads reads;
     private final ReadRule nodeRule;
     private final Map<String, Held> cursors = new ConcurrentHashMap<>();
     private final Ticker ticker = new Ticker(this::settle);
@@ -52,7 +53,7 @@ public final class SharedCursors implements Rollover.Cursors {
             MetadataService metadata,
             Replication replicas,
             WriteGate gate,
-            SegmentReader reads,
+            TopicReads reads,
             ReadRule nodeRule) {
         this.nodeRule = nodeRule;
         this.metadata = metadata;
@@ -82,8 +83,7 @@ public final class SharedCursors implements Rollover.Cursors {
                 new Held(
                         topic,
                         new SharedCursor(
-                                entries(topic),
-                                entries(topic, true),
+                                sourceOf(topic),
                                 () -> isAtLeastOnce(topic),
                                 () -> watch(behind, topic)));
         Held other;
@@ -124,31 +124,24 @@ public final class SharedCursors implements Rollover.Cursors {
      * Moves the topic's recovery to the front of the queue, if its readers have to wait for one.
      */
     public void hurryRecovery(TopicMetadata topic) {
-        if (TopicEntries.firstUncounted(topic).isPresent()) {
+        if (CursorSource.firstUncounted(topic).isPresent()) {
             replicas.hurry(topic.name());
         }
     }
 
-    public TopicEntries entries(StoredTopic topic) {
-        return entries(topic, false);
-    }
-
-    /**
-     * @param asRecords whether entries are read as stored records instead of plain payloads
-     */
-    public TopicEntries entries(StoredTopic topic, boolean asRecords) {
-        return new TopicEntries(
-                topic.name(),
-                () -> known(topic),
+    private CursorSource sourceOf(StoredTopic topic) {
+        return new CursorSource(
+                topic,
+                metadata::view,
                 () -> ownsCursor(topic),
-                reads.of(topic, asRecords),
+                reads::collect,
                 new TopicCursor(topic));
     }
 
     /** Where the shared cursor stands; fails unless this node owns it. */
     public CompletionStage<CursorPosition> position(StoredTopic topic) {
-        TopicEntries entries = entries(topic);
-        return entries.cursor(entries.term());
+        CursorSource source = sourceOf(topic);
+        return source.cursor(source.term());
     }
 
     /** Removes the cursors of deleted topics and answers their readers. */
@@ -204,7 +197,7 @@ public final class SharedCursors implements Rollover.Cursors {
     }
 
     /** The stored position of a topic's shared cursor. */
-    private final class TopicCursor implements TopicEntries.CursorStore {
+    private final class TopicCursor implements CursorSource.CursorStore {
         private final StoredTopic topic;
 
         TopicCursor(StoredTopic topic) {

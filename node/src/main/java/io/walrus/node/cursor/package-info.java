@@ -1,9 +1,8 @@
 /**
- * Reads a topic in order across its segments, and keeps the positions of its readers.
+ * Keeps the positions of a topic's readers.
  *
  * <p>The shared cursor hands each entry to one reader; the leader of the topic's open segment owns
  * it. Named cursors are positions in the metadata of the cluster, which any node reads and moves.
- * Entries of segments that other nodes hold are fetched from there.
  *
  * <p>This package is internal and can change in any release.
  */

@@ -2,7 +2,7 @@ package io.walrus.node.group;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
-import io.walrus.node.cursor.SharedCursor.ReadResult;
+import io.walrus.node.read.ReadBatch;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
@@ -28,7 +28,7 @@ final class CheckedEntries implements EntrySource {
     }
 
     @Override
-    public CompletionStage<ReadResult> read(CursorPosition from, int entriesMax, int bytesMax) {
+    public CompletionStage<ReadBatch> read(CursorPosition from, int entriesMax, int bytesMax) {
         return CompletableFuture.completedFuture(from)
                 .thenCompose(place -> source.read(place, entriesMax, bytesMax))
                 .handle(
@@ -48,8 +48,7 @@ final class CheckedEntries implements EntrySource {
      * would mislead a worker, because the read changed nothing and will succeed later.
      */
     private RefusedException refusal(Reply.Err err) {
-        boolean isAboutTheEntries = err.code() == ErrorCode.GONE || err.code() == ErrorCode.DAMAGED;
-        return isAboutTheEntries || err.code().mayRetry()
+        return err.code() == ErrorCode.DAMAGED || err.code().mayRetry()
                 ? new RefusedException(err)
                 : retry(err.code() + " " + err.message());
     }

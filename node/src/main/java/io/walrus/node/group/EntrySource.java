@@ -1,7 +1,20 @@
 package io.walrus.node.group;
 
 import io.walrus.metadata.CursorPosition;
-import io.walrus.node.cursor.SharedCursor.ReadResult;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.read.EntryCollector;
+import io.walrus.node.read.EntryForm;
+import io.walrus.node.read.ReadBatch;
+import io.walrus.node.read.TopicReads;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -18,9 +31,31 @@ public interface EntrySource {
     int BYTES_MAX = 1 << 20;
 
     /**
-     * Entries from a place on, in one segment, which may be a later one if nothing more is in that
-     * of the place. None if there is nothing yet; fails if the node that has them does not answer,
-     * or with {@code GONE} if none has them any more.
+     * Reads like {@link TopicReads#collect}. Only a segment that an operator has given up ends a
+     * read as lost. At a missing one, the read fails with {@code NO_LEADER}, so the group waits.
      */
-    CompletionStage<ReadResult> read(CursorPosition from, int entriesMax, int bytesMax);
+    CompletionStage<ReadBatch> read(CursorPosition from, int entriesMax, int bytesMax);
+
+    /** Returns the source for one incarnation of a topic. */
+    static EntrySource of(
+            TopicReads reads, MetadataService metadata, StoredTopic topic, EntryForm form) {
+        return (from, entriesMax, bytesMax) -> {
+            Optional<TopicMetadata> known = topic.knownIn(metadata.view());
+            if (known.isEmpty()) {
+                return CompletableFuture.failedStage(
+                        new RefusedException(Reply.Err.unknownTopic(topic.name())));
+            }
+            // Unlike READ, a group passes a segment that was given up before its seal as empty.
+            CursorPosition start = TopicReads.skipSealedEnds(known.get(), from);
+            return reads.collect(known.get(), start, EntryCollector.of(form, entriesMax, bytesMax))
+                    .exceptionallyCompose(
+                            failure -> {
+                                Reply.Err err = Refusals.of(failure);
+                                return CompletableFuture.failedStage(
+                                        err.code() == ErrorCode.GONE
+                                                ? Reason.PEER_UNAVAILABLE.refusal(err.message())
+                                                : failure);
+                            });
+        };
+    }
 }

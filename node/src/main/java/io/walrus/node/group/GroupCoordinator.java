@@ -4,8 +4,8 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.coordinator.Coordinator;
-import io.walrus.node.cursor.TopicEntries;
 import io.walrus.node.group.GroupChange.Kind;
+import io.walrus.node.read.TopicReads;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -62,7 +62,7 @@ final class GroupCoordinator implements Coordinator {
         this.view = view;
         this.clock = clock;
         this.missed = new MissedEntries(store, group.topic(), view, clock::millis);
-        var ahead = new ReadAhead(store, entries, memory);
+        var ahead = new ReadAhead(store, entries, missed, memory);
         var reader = new PendingReader(store, entries, deadLetters);
         this.letters =
                 new DeadLetterWriter(
@@ -302,7 +302,7 @@ final class GroupCoordinator implements Coordinator {
             work.signal();
         } else {
             work.signalAtEntry(
-                    TopicEntries.skipSealedEnds(
+                    TopicReads.skipSealedEnds(
                             topic.get(), PackedPlace.position(store.with(GroupState::next))),
                     millisMax);
         }

@@ -5,8 +5,8 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.cursor.TopicEntries;
-import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.read.TopicOffsets;
+import io.walrus.node.read.TopicReads;
 import io.walrus.protocol.Partition;
 import java.util.HashMap;
 import java.util.Map;
@@ -35,7 +35,7 @@ final class GroupReporter {
         CursorPosition next = PackedPlace.position(coordinator.store().with(GroupState::next));
         CursorPosition first = PackedPlace.position(counts.first());
         long missed = coordinator.store().with(state -> missed(state, topic));
-        return entriesFrom(topic, TopicEntries.skipSealedEnds(topic, next))
+        return entriesFrom(topic, TopicReads.skipSealedEnds(topic, next))
                 .thenCombine(
                         age(topic, PackedPlace.position(counts.firstUndelayed())),
                         (fresh, age) ->
@@ -98,7 +98,7 @@ final class GroupReporter {
     }
 
     private CompletionStage<Long> age(TopicMetadata topic, CursorPosition first) {
-        CursorPosition at = TopicEntries.skipSealedEnds(topic, first);
+        CursorPosition at = TopicReads.skipSealedEnds(topic, first);
         return node.timeOf(new SegmentId(topic.name(), at.segment()), at.offset())
                 .thenApply(time -> Math.max(0, clockMillis.getAsLong() - time))
                 .exceptionally(unknownOrNone -> 0L);

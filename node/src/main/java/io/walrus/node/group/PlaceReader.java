@@ -1,6 +1,6 @@
 package io.walrus.node.group;
 
-import io.walrus.node.cursor.SharedCursor.ReadResult;
+import io.walrus.node.read.ReadBatch;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;
@@ -96,7 +96,7 @@ final class PlaceReader {
                 .handle(
                         (result, failure) -> {
                             if (failure == null) {
-                                collect(result, count > 1);
+                                collect(result);
                             } else {
                                 fail(Refusals.of(failure).code(), count > 1);
                             }
@@ -123,40 +123,42 @@ final class PlaceReader {
                 && PackedPlace.segment(places[index]) == PackedPlace.segment(places[index - 1]);
     }
 
-    private void collect(ReadResult result, boolean isSpan) {
-        long first = places[next];
-        long start = PackedPlace.of(result.from());
-        if (start > first) {
-            // A trimmed topic may start inside this segment.
-            do {
-                found.gone().add(places[next++]);
-            } while (follows(next) && places[next] < start);
-        } else if (result.entries().isEmpty()) {
-            moveRestOfSegment(found.unreadable());
-        } else {
-            do {
-                var entry =
-                        new PlacedEntry(
-                                places[next], result.entries().get((int) (places[next] - first)));
-                largestBytes = Math.max(largestBytes, Math.max(1, entry.bytes()));
-                if (entry.bytes() > bytesLeft && !found.entries().isEmpty()) {
-                    return;
-                }
-                bytesLeft -= entry.bytes();
-                // A slice of another node's reply would keep the unwanted entries alive.
-                found.entries()
-                        .add(
-                                isSpan
-                                        ? new PlacedEntry(entry.place(), entry.stored().copy())
-                                        : entry);
-                next++;
-            } while (follows(next) && places[next] - first < result.entries().size());
+    /** A place that the read has passed without finding an entry was removed, or is a hole. */
+    private void collect(ReadBatch batch) {
+        long end = PackedPlace.of(batch.next());
+        if (end <= places[next]) {
+            skipRestOfSegment();
+            return;
         }
+        int count = batch.entries().size();
+        int index = 0;
+        do {
+            long place = places[next];
+            while (index < count && PackedPlace.of(batch.place(index)) < place) {
+                index++;
+            }
+            if (index == count || PackedPlace.of(batch.place(index)) > place) {
+                found.gone().add(place);
+            } else if (!take(new PlacedEntry(place, batch.entries().get(index)))) {
+                return;
+            }
+            next++;
+        } while (follows(next) && places[next] < end);
+    }
+
+    private boolean take(PlacedEntry entry) {
+        largestBytes = Math.max(largestBytes, Math.max(1, entry.bytes()));
+        if (entry.bytes() > bytesLeft && !found.entries().isEmpty()) {
+            return false;
+        }
+        bytesLeft -= entry.bytes();
+        found.entries().add(entry);
+        return true;
     }
 
     private void fail(ErrorCode code, boolean isSpan) {
         if (code != ErrorCode.DAMAGED) {
-            moveRestOfSegment(code == ErrorCode.GONE ? found.gone() : found.unreadable());
+            skipRestOfSegment();
         } else if (isSpan) {
             // One damaged entry must not hold up its neighbours, so they are read one by one.
             hasSeenDamage = true;
@@ -165,9 +167,9 @@ final class PlaceReader {
         }
     }
 
-    private void moveRestOfSegment(List<Long> outcome) {
+    private void skipRestOfSegment() {
         do {
-            outcome.add(places[next++]);
+            found.unreadable().add(places[next++]);
         } while (follows(next));
     }
 }

@@ -1,11 +1,15 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.node.cursor.SharedCursor.ReadResult;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.node.read.ReadBatch;
+import io.walrus.node.storage.ReadResult.Stop;
 import io.walrus.node.task.Reservation;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,67 +32,99 @@ final class ReadAhead {
      */
     private static final int SEARCH_BYTES_MIN = 64 << 10;
 
+    private record Found(ReadBatch batch, List<PlacedEntry> entries) {}
+
     private final StoredState store;
     private final EntrySource source;
+    private final MissedEntries missed;
     private final GroupMemory memory;
 
     /** Whether the last read found entries with a not-before time. */
     private volatile boolean hasDelays;
 
-    ReadAhead(StoredState store, EntrySource source, GroupMemory memory) {
+    ReadAhead(StoredState store, EntrySource source, MissedEntries missed, GroupMemory memory) {
         this.store = store;
         this.source = source;
+        this.missed = missed;
         this.memory = memory;
     }
 
     /**
      * Returns the entries from the group's next new one on: at least one, unless there is none or
-     * the group has no room for it. The result may exceed both limits.
+     * the group has no room for it. The result may exceed both limits. The group moves past the
+     * removed entries, lost entries and holes before them.
      */
     CompletionStage<List<PlacedEntry>> read(int wanted, int bytesWanted) {
+        missed.skipRemoved();
         int sought = hasDelays ? EntrySource.ENTRIES_MAX : wanted;
         int room =
                 store.with(
                         state -> memory.mayGrow(state.pending().bytes()) ? state.room(sought) : 0);
         long next = store.with(GroupState::next);
-        boolean isByKey = store.with(GroupState::isByKey);
         if (room == 0) {
             return CompletableFuture.completedFuture(List.of());
         }
-        List<PlacedEntry> kept = memory.kept(this);
-        long at = kept.isEmpty() ? -1 : next - kept.get(0).place();
-        if (at >= 0 && at < kept.size()) {
-            return CompletableFuture.completedFuture(slice(kept, (int) at, room));
+        List<PlacedEntry> kept = keptFrom(next);
+        if (!kept.isEmpty()) {
+            return CompletableFuture.completedFuture(first(kept, room));
         }
         memory.release(this);
+        return readTopic(next, room, bytesWanted)
+                .thenCompose(
+                        found -> {
+                            ReadBatch batch = found.batch();
+                            long start = PackedPlace.of(batch.start());
+                            // An idle group stores nothing merely because its topic has rolled
+                            // over.
+                            boolean isIdle = batch.next().equals(batch.from());
+                            if (!isIdle && start != next) {
+                                missed.skipNew(next, start);
+                            }
+                            return batch.stop() == Stop.LOST
+                                    ? read(wanted, bytesWanted)
+                                    : CompletableFuture.completedFuture(
+                                            first(found.entries(), room));
+                        });
+    }
+
+    /** The kept entries from a place on; none unless they include all that follow it. */
+    private List<PlacedEntry> keptFrom(long place) {
+        List<PlacedEntry> kept = memory.kept(this);
+        int index =
+                Collections.binarySearch(
+                        kept,
+                        new PlacedEntry(place, Buffer.buffer(0)),
+                        Comparator.comparingLong(PlacedEntry::place));
+        int from = index >= 0 ? index : -index - 1;
+        return index == -1 ? List.of() : kept.subList(from, kept.size());
+    }
+
+    private CompletionStage<Found> readTopic(long next, int room, int bytesWanted) {
+        boolean isByKey = store.with(GroupState::isByKey);
+        CursorPosition from = PackedPlace.position(next);
         Reservation reserved = memory.readAhead().newReservation();
         if (!reserved.tryAdd(RESERVED_BYTES)) {
             reserved.close();
             int bytes =
                     isByKey || hasDelays ? Math.max(bytesWanted, SEARCH_BYTES_MIN) : bytesWanted;
-            return read(next, Math.min(room, EntrySource.ENTRIES_MAX), bytes, isByKey);
+            return source.read(from, Math.min(room, EntrySource.ENTRIES_MAX), bytes)
+                    .thenApply(batch -> new Found(batch, placed(batch, isByKey)));
         }
         return reserved.closeAfter(
-                        () ->
-                                read(next, EntrySource.ENTRIES_MAX, EntrySource.BYTES_MAX, isByKey)
-                                        .thenApply(this::keep))
-                .thenApply(entries -> slice(entries, 0, room));
+                () ->
+                        source.read(from, EntrySource.ENTRIES_MAX, EntrySource.BYTES_MAX)
+                                .thenApply(
+                                        batch -> new Found(batch, keep(placed(batch, isByKey)))));
     }
 
-    private CompletionStage<List<PlacedEntry>> read(
-            long next, int entriesMax, int bytesMax, boolean isByKey) {
-        return source.read(PackedPlace.position(next), entriesMax, bytesMax)
-                .thenApply(found -> placed(found, isByKey));
-    }
-
-    private List<PlacedEntry> placed(ReadResult found, boolean hasKeys) {
+    private List<PlacedEntry> placed(ReadBatch found, boolean hasKeys) {
         var placed = new ArrayList<PlacedEntry>(found.entries().size());
-        long first = PackedPlace.of(found.from());
+
         boolean isAnyDelayed = false;
         for (Buffer stored : found.entries()) {
             int key =
                     hasKeys ? EntryKey.of(StoredRecord.decode(stored).record()) : KeyQueues.NO_KEY;
-            var entry = new PlacedEntry(first + placed.size(), stored, key);
+            var entry = new PlacedEntry(PackedPlace.of(found.place(placed.size())), stored, key);
             isAnyDelayed |= entry.notBeforeMillis() != TopicRecord.NO_TIME;
             placed.add(entry);
         }
@@ -103,16 +139,12 @@ final class ReadAhead {
             for (PlacedEntry entry : entries) {
                 bytes += ENTRY_OVERHEAD_BYTES + entry.stored().length();
             }
-            // A full batch may be part of a longer reply from another node, which it keeps alive.
-            memory.keep(
-                    this,
-                    entries,
-                    entries.size() == EntrySource.ENTRIES_MAX ? RESERVED_BYTES : bytes);
+            memory.keep(this, entries, bytes);
         }
         return entries;
     }
 
-    private static List<PlacedEntry> slice(List<PlacedEntry> entries, int from, int countMax) {
-        return entries.subList(from, Math.min(entries.size(), from + countMax));
+    private static List<PlacedEntry> first(List<PlacedEntry> entries, int countMax) {
+        return entries.subList(0, Math.min(entries.size(), countMax));
     }
 }

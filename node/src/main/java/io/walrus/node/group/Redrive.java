@@ -1,9 +1,10 @@
 package io.walrus.node.group;
 
 import io.walrus.client.DeadLetter;
-import io.walrus.node.cursor.SharedCursor.ReadResult;
 import io.walrus.node.group.GroupChange.Kind;
+import io.walrus.node.read.ReadBatch;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.ReadResult;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.protocol.ErrorCode;
@@ -71,7 +72,7 @@ final class Redrive {
                                                 EntrySource.BYTES_MAX))
                 .thenCompose(
                         found -> {
-                            if (found.entries().isEmpty()) {
+                            if (found.entries().isEmpty() && found.stop() != ReadResult.Stop.LOST) {
                                 return none(acknowledged);
                             }
                             Map<Long, Letter> own = ownOf(found);
@@ -147,10 +148,10 @@ final class Redrive {
     }
 
     /** The letters of this group that have their payload, by their places. */
-    private Map<Long, Letter> ownOf(ReadResult found) {
+    private Map<Long, Letter> ownOf(ReadBatch found) {
         var own = new LinkedHashMap<Long, Letter>();
         for (int i = 0; i < found.entries().size(); i++) {
-            long at = PackedPlace.of(found.from()) + i;
+            long at = PackedPlace.of(found.place(i));
             TopicRecord record = StoredRecord.decode(found.entries().get(i)).record();
             DeadLetter.read(record.payload())
                     .filter(letter -> letter.topicId() == group.topic().id())

@@ -2,9 +2,7 @@ package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.group.PlaceReader.Found;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.SerialTask;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -194,35 +192,12 @@ final class TakeQueue {
         if (wanted <= 0 || bytesLeft <= 0 || due.size() < claim.dueMillis().size()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        return readNew(wanted, (int) bytesLeft)
+        return ahead.read(wanted, (int) bytesLeft)
                 .exceptionallyCompose(
                         failure ->
                                 due.entries().isEmpty()
                                         ? CompletableFuture.failedStage(failure)
                                         : CompletableFuture.completedStage(List.of()));
-    }
-
-    private CompletionStage<List<PlacedEntry>> readNew(int wanted, int bytesMax) {
-
-        missed.skipRemoved();
-        long next = store.with(GroupState::next);
-        return ahead.read(wanted, bytesMax)
-                .thenApply(
-                        fresh -> {
-                            if (!fresh.isEmpty() && fresh.get(0).place() != next) {
-                                missed.skipNew(next, fresh.get(0).place());
-                            }
-                            return fresh;
-                        })
-                .exceptionallyCompose(
-                        failure -> {
-                            if (Refusals.of(failure).code() != ErrorCode.GONE) {
-                                return CompletableFuture.failedStage(failure);
-                            }
-                            // An operator has given up the segment.
-                            missed.skipNew(next, PackedPlace.of(PackedPlace.segment(next) + 1, 0));
-                            return readNew(wanted, bytesMax);
-                        });
     }
 
     private void deliver(Claim claim, Found due, List<PlacedEntry> fresh, Waiting waiting) {

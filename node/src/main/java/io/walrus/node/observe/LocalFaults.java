@@ -72,7 +72,7 @@ final class LocalFaults {
         return Stream.concat(
                 store.replicas().damaged().stream()
                         .flatMap(segment -> damageTo(segment, node, view).stream()),
-                store.replicas().cursors().damaged().stream()
+                store.cursors().damaged().stream()
                         .filter(topic -> topic.isIn(view))
                         .map(
                                 topic ->

@@ -7,7 +7,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.KafkaGroup;
-import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.protocol.KafkaLag;

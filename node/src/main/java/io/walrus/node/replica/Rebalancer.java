@@ -277,7 +277,8 @@ public final class Rebalancer {
     }
 
     private LeaderBalance leaderBalance(ClusterLoad.Sums sums, Set<Integer> live) {
-        return new LeaderBalance(sums.view(), self, live, store::wasOpened, initial::protects);
+        return new LeaderBalance(
+                sums.view(), self, live, store.writers()::wasOpened, initial::protects);
     }
 
     private CompletionStage<?> handOver(List<Handover> handovers) {

@@ -77,7 +77,7 @@ final class Recoveries {
 
     /** Queues the topic's sealing segments, if recovering them is this node's task. */
     void add(TopicMetadata topic) {
-        add(topic, store.isAwaited(topic.name()));
+        add(topic, store.writers().isAwaited(topic.name()));
     }
 
     /** Like {@link #add}, and moves them to the front because a client is waiting. */
@@ -232,7 +232,9 @@ final class Recoveries {
 
     private void promoteAwaited(Set<StoredSegment> queue) {
         List<StoredSegment> awaited =
-                queue.stream().filter(segment -> store.isAwaited(segment.topic().name())).toList();
+                queue.stream()
+                        .filter(segment -> store.writers().isAwaited(segment.topic().name()))
+                        .toList();
         awaited.forEach(queue::remove);
         urgent.addAll(awaited);
     }

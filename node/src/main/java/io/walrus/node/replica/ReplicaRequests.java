@@ -148,11 +148,13 @@ public final class ReplicaRequests {
     private CompletionStage<Reply> fence(StoredSegment held) {
         boolean isSealed = store.replicas().isSealed(held);
         boolean wasDamaged = store.replicas().isDamaged(held);
-        return store.fence(held)
+        return store.writers()
+                .fence(held)
                 .thenCompose(count -> store.replicas().sync().thenApply(synced -> count))
                 .thenCompose(
                         count ->
-                                store.cursor(held.topic(), held.number())
+                                store.cursors()
+                                        .position(held.topic(), held.number())
                                         .thenApply(
                                                 cursor ->
                                                         fenced(
@@ -241,7 +243,8 @@ public final class ReplicaRequests {
                                                 ? Reply.empty()
                                                 : new Reply.Batch(
                                                         request.segment(),
-                                                        request.offset() + entries.size(),
+                                                        entries.get(entries.size() - 1).offset()
+                                                                + 1,
                                                         entries.stream()
                                                                 .map(TimedEntry::write)
                                                                 .toList())));

@@ -260,7 +260,9 @@ public final class Replication implements Replicas {
 
     @Override
     public CompletionStage<CursorPosition> cursor(StoredTopic topic, int segment) {
-        return usesTerms() ? store.cursor(topic, segment) : store.cursor(topic);
+        return usesTerms()
+                ? store.cursors().position(topic, segment)
+                : store.cursors().position(topic);
     }
 
     /**
@@ -269,9 +271,10 @@ public final class Replication implements Replicas {
      * else would have the place, and what is handed out would be handed out again.
      */
     public CompletionStage<Void> moveCursor(StoredTopic topic, int segment, CursorPosition place) {
-        return store.wasOpened(topic.segment(segment))
+        return store.writers().wasOpened(topic.segment(segment))
                 ? moveCursorNow(topic, segment, place)
-                : store.ensureWritable(topic.segment(segment))
+                : store.writers()
+                        .ensureWritable(topic.segment(segment))
                         .thenCompose(open -> moveCursorNow(topic, segment, place));
     }
 
@@ -296,8 +299,8 @@ public final class Replication implements Replicas {
                                     .formatted(self.nodeId(), segment, topic)));
         }
         return usesTerms()
-                ? store.moveCursor(topic, segment, place)
-                : store.moveCursor(topic, place);
+                ? store.cursors().move(topic, segment, place)
+                : store.cursors().move(topic, place);
     }
 
     /** The replicas that did store the position may pass it on to the next leader. */

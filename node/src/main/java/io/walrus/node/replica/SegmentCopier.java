@@ -113,7 +113,8 @@ final class SegmentCopier {
                     : CompletableFuture.failedStage(
                             notNow(segment + " is being copied up to " + first.count()));
         }
-        store.fence(segment)
+        store.writers()
+                .fence(segment)
                 .thenCompose(
                         has ->
                                 mayReplace
@@ -251,9 +252,13 @@ final class SegmentCopier {
         return firstOf(sources, node -> entries(segment, has, node))
                 .thenCompose(
                         found ->
-                                append(segment, has, count, found.result())
+                                append(segment, has, count, found.result().entries())
                                         .thenCompose(
-                                                next -> paused(next, bytesIn(found.result()), pace))
+                                                next ->
+                                                        paused(
+                                                                next,
+                                                                bytesIn(found.result().entries()),
+                                                                pace))
                                         .thenCompose(
                                                 next ->
                                                         copyFrom(
@@ -300,23 +305,28 @@ final class SegmentCopier {
                 node == links.self()
                         ? store.replicas()
                                 .raw(segment, offset, READ_BYTES)
-                                .thenApply(Piece::ofStored)
+                                .thenApply(entries -> Piece.of(offset, entries))
                         : entries(segment, offset, node)
-                                .thenApply(entries -> new Piece(entries.size(), bytesIn(entries)));
+                                .thenApply(
+                                        batch ->
+                                                new Piece(
+                                                        batch.nextOffset(),
+                                                        bytesIn(batch.entries())));
         return read.thenCompose(
                         piece ->
-                                piece.count() == 0
+                                piece.next() == offset
                                         ? CompletableFuture.failedStage(
                                                 lacks(segment, offset, node))
-                                        : paused(offset + piece.count(), piece.bytes(), pace))
+                                        : paused(piece.next(), piece.bytes(), pace))
                 .thenCompose(next -> check(segment, next, count, node, pace));
     }
 
-    /** The size of what one read returned. */
-    private record Piece(int count, long bytes) {
-        static Piece ofStored(List<Entry> entries) {
+    /** Where one read ended, and its size. */
+    private record Piece(long next, long bytes) {
+
+        static Piece of(long offset, List<Entry> entries) {
             return new Piece(
-                    entries.size(),
+                    entries.isEmpty() ? offset : entries.get(entries.size() - 1).offset() + 1,
                     entries.stream().mapToLong(entry -> entry.payload().remaining()).sum());
         }
     }
@@ -355,7 +365,7 @@ final class SegmentCopier {
                                                                         : first)));
     }
 
-    private CompletionStage<List<Buffer>> entries(StoredSegment segment, long offset, int from) {
+    private CompletionStage<Reply.Batch> entries(StoredSegment segment, long offset, int from) {
         boolean isSmall =
                 links.known(segment)
                         .filter(known -> bytesOf(known) <= BulkSender.READ_BYTES_MAX)
@@ -368,7 +378,7 @@ final class SegmentCopier {
                 .thenApply(
                         reply -> {
                             if (reply instanceof Reply.Batch batch && !batch.entries().isEmpty()) {
-                                return batch.entries();
+                                return batch;
                             }
                             throw lacks(segment, offset, from);
                         });

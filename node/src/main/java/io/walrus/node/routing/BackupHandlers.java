@@ -8,9 +8,9 @@ import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
-import io.walrus.node.cursor.TopicOffsets;
+import io.walrus.node.read.SegmentReader;
+import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.replica.ReplicaRequests;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -160,24 +160,39 @@ final class BackupHandlers {
     }
 
     void dump(TopicMetadata topic, BackupCommand.Dump dump, RoutedRequest request) {
-        forwarder.toHolder(
+        forwarder.inSegment(
                 request,
                 topic,
                 dump.segment(),
-                Reply.empty(),
                 segment ->
-                        read(topic, segment, dump.offset(), dump.maxBytes())
-                                .thenApply(batch -> batch));
+                        reads.ask(
+                                segment,
+                                dump,
+                                request.isForwarded(),
+                                Reply.empty(),
+                                () ->
+                                        read(topic, segment, dump.offset(), dump.maxBytes())
+                                                .thenApply(batch -> batch)));
     }
 
     void digest(TopicMetadata topic, BackupCommand.Digest range, RoutedRequest request) {
-        forwarder.toHolder(
+        forwarder.inSegment(
                 request,
                 topic,
                 range.segment(),
-                digestReply(new EntriesDigest()),
                 segment ->
-                        digest(topic, segment, range.offset(), range.count(), new EntriesDigest()));
+                        reads.ask(
+                                segment,
+                                range,
+                                request.isForwarded(),
+                                digestReply(new EntriesDigest()),
+                                () ->
+                                        digest(
+                                                topic,
+                                                segment,
+                                                range.offset(),
+                                                range.count(),
+                                                new EntriesDigest())));
     }
 
     /** Holds one read in memory at a time. */
@@ -194,7 +209,12 @@ final class BackupHandlers {
                             batch.entries().subList(0, read).forEach(digest::add);
                             return read == count
                                     ? CompletableFuture.completedStage(digestReply(digest))
-                                    : digest(topic, segment, offset + read, count - read, digest);
+                                    : digest(
+                                            topic,
+                                            segment,
+                                            batch.nextOffset(),
+                                            count - read,
+                                            digest);
                         });
     }
 

@@ -52,7 +52,7 @@ final class CursorRepair {
 
     /** Reads each stored position in the background, one at a time. Call it once, at the start. */
     void checkAll() {
-        logs.stored().thenAccept(topics -> forEach(topics, 1, logs::check));
+        logs.stored().thenAccept(topics -> forEach(topics, 1, logs::position));
     }
 
     void stop() {

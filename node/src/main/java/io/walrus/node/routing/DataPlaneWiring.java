@@ -8,12 +8,13 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendRouter;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.coordinator.CoordinatorRuntime;
-import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.ReaderPositions;
+import io.walrus.node.read.SegmentReader;
+import io.walrus.node.read.TopicReads;
 import io.walrus.node.replica.BalanceOptions;
 import io.walrus.node.replica.Rebalancer;
 import io.walrus.node.replica.ReplicaMonitor;
@@ -75,7 +76,7 @@ public final class DataPlaneWiring {
     private final DataPlane dataPlane;
     private final NativeVerbs verbs;
     private final Losses losses;
-    private final RecordReads recordReads;
+    private final TopicReads topicReads;
     private final Waiters waiters;
     private final Watches watches;
     private final Maintenance maintenance;
@@ -138,6 +139,7 @@ public final class DataPlaneWiring {
         this.losses = new Losses(metadata);
 
         var reads = new SegmentReader(self, metadata, store, peers);
+        this.topicReads = new TopicReads(reads);
         this.replication =
                 new Replication(
                         self,
@@ -148,12 +150,12 @@ public final class DataPlaneWiring {
                         scheduler,
                         stalls,
                         memory.budget(NodeMemory.Use.REPLICATION));
-        var cursors = new SharedCursors(metadata, replication, gate, reads, options.reads());
+        var cursors = new SharedCursors(metadata, replication, gate, topicReads, options.reads());
         this.rollover =
                 new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
         this.transfer =
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
-        var groupNode = new GroupNode(router, dataPlane, metadata, rollover, cursors, reads, gate);
+        var groupNode = new GroupNode(router, dataPlane, metadata, rollover, reads, gate);
         this.coordinators =
                 new CoordinatorRuntime(
                         self, metadata, groupNode, scheduler, Runtime.getRuntime().maxMemory() / 4);
@@ -199,7 +201,7 @@ public final class DataPlaneWiring {
                         scheduler,
                         waiters,
                         (wait, ended) -> handlers().longPolls().serveWatch(wait, ended));
-        this.recordReads = new RecordReads(self, metadata, store, reads, cursors);
+
         var longPolls =
                 new LongPolls(
                         self,
@@ -239,15 +241,16 @@ public final class DataPlaneWiring {
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
         var reconciler = new SegmentReconciler(self, store, rollover, replication, clockNanos);
-        store.onDemand(
-                new SegmentOpener(
-                        self,
-                        metadata,
-                        store,
-                        rollover,
-                        replication,
-                        reconciler,
-                        topic -> waiters.isAwaited(Waiters.Event.LEADER, topic)));
+        store.writers()
+                .onDemand(
+                        new SegmentOpener(
+                                self,
+                                metadata,
+                                store,
+                                rollover,
+                                replication,
+                                reconciler,
+                                topic -> waiters.isAwaited(Waiters.Event.LEADER, topic)));
         this.maintenance =
                 new Maintenance(
                         metadata,
@@ -264,17 +267,18 @@ public final class DataPlaneWiring {
                                 replication,
                                 replicaMonitor,
                                 new UnreplicatedSegments(self, metadata, store, rollover),
-                                new CursorRepair(metadata, store.replicas().cursors(), dataPlane),
+                                new CursorRepair(metadata, store.cursors(), dataPlane),
                                 rebalancer),
                         new Maintenance.Requests(appends, waiters, cursors, groups, coordinators));
 
         store.whenDamaged(replicaMonitor::onDamage);
-        store.agreedCount(this::countOf);
-        store.whenAcked(
-                topic -> {
-                    waiters.signal(Waiters.Event.ENTRIES, topic.name());
-                    retention.onAppended(topic.name());
-                });
+        store.reads().agreedCount(this::countOf);
+        store.writers()
+                .whenAcked(
+                        topic -> {
+                            waiters.signal(Waiters.Event.ENTRIES, topic.name());
+                            retention.onAppended(topic.name());
+                        });
     }
 
     public DataPlane dataPlane() {
@@ -299,8 +303,8 @@ public final class DataPlaneWiring {
         return router;
     }
 
-    public RecordReads recordReads() {
-        return recordReads;
+    public TopicReads reads() {
+        return topicReads;
     }
 
     public Waiters waiters() {
@@ -404,7 +408,7 @@ public final class DataPlaneWiring {
 
     /** Whether a segment that this node holds has no readable entries. */
     public boolean isEmpty(TopicMetadata topic, SegmentMetadata segment) {
-        return store.readableCount(StoredSegment.of(topic, segment.number())) == 0;
+        return store.reads().readableCount(StoredSegment.of(topic, segment.number())) == 0;
     }
 
     /** The handlers are created last, because groups send their own requests through the router. */
@@ -421,6 +425,8 @@ public final class DataPlaneWiring {
     }
 
     private boolean isWritable(SegmentId segment) {
-        return StoredSegment.find(metadata.view(), segment).filter(store::isWritable).isPresent();
+        return StoredSegment.find(metadata.view(), segment)
+                .filter(store.writers()::isWritable)
+                .isPresent();
     }
 }

@@ -11,11 +11,11 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursor;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.read.ReadErrors;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
@@ -469,8 +469,7 @@ final class LongPolls {
             }
             SegmentMetadata segment = known.get();
             if (segment.isLost(metadata.view()) && segment.loss() != Loss.SKIPPED) {
-                return done(
-                        SegmentReader.lost(new SegmentId(topic.name(), wait.segment()), segment));
+                return done(ReadErrors.lost(new SegmentId(topic.name(), wait.segment()), segment));
             }
             return segment.state() == SegmentState.SEALED
                     ? done(Reply.ok())
@@ -483,11 +482,11 @@ final class LongPolls {
                 return elsewhere(segment.leaderNode(), segment.number(), offset);
             }
             StoredSegment held = StoredSegment.of(topic, segment.number());
-            if (offset < store.readableCount(held)) {
+            if (offset < store.reads().readableCount(held)) {
                 return done(Reply.ok());
             }
             return done(
-                    store.isTopicEnd(held, segment.epoch())
+                    store.writers().isTopicEnd(held, segment.epoch())
                             ? Reply.empty()
                             : unknown(
                                     "node %d does not hold the lease of %s"

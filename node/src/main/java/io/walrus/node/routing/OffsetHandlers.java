@@ -6,10 +6,11 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.cursor.SegmentReader;
-import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.read.ReadErrors;
+import io.walrus.node.read.SegmentReader;
+import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.ErrorCode;
@@ -93,7 +94,7 @@ final class OffsetHandlers {
         } else if (base.isPresent()) {
             request.answer().complete(ReplyCodecs.OFFSET, base.getAsLong() + place.offset());
         } else if (topic.isRemoved(place.segment())) {
-            request.answer().accept(SegmentReader.removed(topic, place.segment()));
+            request.answer().accept(ReadErrors.removed(topic, place.segment()));
         } else if (topic.segment(place.segment()).isEmpty()) {
             forwarder.answerUnknownSegment(request, StoredSegment.of(topic, place.segment()));
         } else {

@@ -1,70 +1,119 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.cursor.SegmentReader;
-import io.walrus.node.cursor.SharedCursors;
+import io.walrus.node.read.EntryCollector;
+import io.walrus.node.read.EntryForm;
+import io.walrus.node.read.ReadBatch;
+import io.walrus.node.read.ReadErrors;
+import io.walrus.node.read.SegmentReader;
+import io.walrus.node.read.TopicReads;
 import io.walrus.node.storage.ProducerSequence;
-import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.ReadResult.Stop;
+import io.walrus.node.storage.SegmentReads;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
-/** Reads entries by position, and finds the position of an entry; no cursor moves. */
+/** Reads entries by place, and finds the place of an entry. No cursor moves. */
 final class ReadHandlers {
-
-    private static final int READ_ENTRIES_MAX = 2_000;
 
     private final RequestForwarder forwarder;
     private final MetadataService metadata;
-    private final SegmentStore store;
-    private final SegmentReader reads;
-    private final SharedCursors cursors;
+    private final SegmentReads stored;
+    private final SegmentReader segments;
+    private final TopicReads topics;
 
     ReadHandlers(
             RequestForwarder forwarder,
             MetadataService metadata,
-            SegmentStore store,
-            SegmentReader reads,
-            SharedCursors cursors) {
+            SegmentReads stored,
+            SegmentReader segments) {
         this.forwarder = forwarder;
         this.metadata = metadata;
-        this.store = store;
-        this.reads = reads;
-        this.cursors = cursors;
+        this.stored = stored;
+        this.segments = segments;
+        this.topics = new TopicReads(segments);
+    }
+
+    void read(TopicMetadata topic, Command.Read read, RoutedRequest request) {
+        var place = new CursorPosition(read.segment(), read.offset());
+        read(topic, place, consecutive(EntryForm.PAYLOAD, read.maxBytes()), request);
+    }
+
+    void readRecords(TopicMetadata topic, RecordCommand.Read read, RoutedRequest request) {
+        var place = new CursorPosition(read.segment(), read.offset());
+        read(topic, place, consecutive(EntryForm.RECORD, read.maxBytes()), request);
+    }
+
+    void readPlaced(TopicMetadata topic, PlacedRead read, RoutedRequest request) {
+        var place = new CursorPosition(read.segment(), read.offset());
+        var all = EntryCollector.of(EntryForm.PLACED, Command.BATCH_ENTRIES_MAX, read.maxBytes());
+        read(topic, place, all, request);
+    }
+
+    /** Reads one segment for another node; for a client it continues in the next segment. */
+    private void read(
+            TopicMetadata topic, CursorPosition place, EntryCollector sink, RoutedRequest request) {
+        // A reader may know the next segment before this node does.
+        int last = topic.lastSegment().number();
+        if (request.isForwarded()) {
+            readSegment(topic, place, sink, request, ReadHandlers::replyToPeer);
+        } else if (place.compareTo(new CursorPosition(last + 1, 0)) > 0) {
+            forwarder.answerUnknownSegment(request, StoredSegment.of(topic, place.segment()));
+        } else {
+            forwarder.answer(
+                    request,
+                    topics.collect(topic, place, sink),
+                    batch -> reply(TopicReads.unlessLost(topic, batch)));
+        }
+    }
+
+    /** At the end of a sealed segment the reply names the next one, which the peer may not know. */
+    private static Reply replyToPeer(ReadBatch batch) {
+        return batch.stop() == Stop.END_OF_SEGMENT && batch.next().equals(batch.from())
+                ? new Reply.Batch(batch.next().segment() + 1, 0, List.of())
+                : reply(batch);
+    }
+
+    void readTimed(TopicMetadata topic, Command.ReadTimed read, RoutedRequest request) {
+        var place = new CursorPosition(read.segment(), read.offset());
+        if (!refusesTrimmed(topic, place, request)) {
+            readSegment(
+                    topic,
+                    place,
+                    consecutive(EntryForm.TIMED, read.maxBytes()),
+                    request,
+                    batch -> batch.entries().isEmpty() ? Reply.empty() : reply(batch));
+        }
     }
 
     void fetch(TopicMetadata topic, Command.Fetch fetch, RoutedRequest request) {
-        if (refusesTrimmed(topic, fetch.segment(), fetch.offset(), request)) {
+        var place = new CursorPosition(fetch.segment(), fetch.offset());
+        if (refusesTrimmed(topic, place, request)) {
             return;
         }
+        var sink = EntryCollector.consecutive(EntryForm.PAYLOAD, 1, 1);
         Optional<SegmentMetadata> salvageable =
                 topic.segment(fetch.segment())
                         .filter(segment -> segment.isGivenUp() && segment.isSealedEmpty())
                         .filter(segment -> !segment.isLeaderLost(metadata.view()));
         if (salvageable.isPresent()) {
-            salvage(topic, salvageable.get(), fetch, request);
-            return;
+            salvage(topic, salvageable.get(), place, sink, request);
+        } else {
+            readSegment(topic, place, sink, request, ReadHandlers::fetched);
         }
-        forwarder.toHolder(
-                request,
-                topic,
-                fetch.segment(),
-                Reply.empty(),
-                segment ->
-                        store.read(segment, fetch.offset(), 1, 1)
-                                .thenApply(entries -> fetched(fetch, entries)));
     }
 
     /**
@@ -74,27 +123,33 @@ final class ReadHandlers {
     private void salvage(
             TopicMetadata topic,
             SegmentMetadata known,
-            Command.Fetch fetch,
+            CursorPosition place,
+            EntryCollector sink,
             RoutedRequest request) {
-        StoredSegment held = StoredSegment.of(topic, known.number());
+        StoredSegment segment = StoredSegment.of(topic, known.number());
         forwarder.toNode(
                 request,
                 known.leaderNode(),
                 () ->
                         forwarder.answer(
                                 request,
-                                store.read(held, fetch.offset(), 1, 1),
-                                entries ->
-                                        entries.isEmpty()
-                                                ? SegmentReader.lost(held.id(), known)
-                                                : fetched(fetch, entries)));
+                                stored.read(segment, place.offset(), sink),
+                                result ->
+                                        result.count() == 0
+                                                ? ReadErrors.lost(segment.id(), known)
+                                                : fetched(sink.finish(place, result))));
+    }
+
+    private static Reply fetched(ReadBatch batch) {
+        return batch.entries().isEmpty()
+                ? Reply.empty()
+                : new Reply.Fetched(batch.next().offset(), batch.entries().get(0));
     }
 
     /** Answers a request for an entry that is still stored, but lies before the start offset. */
     private static boolean refusesTrimmed(
-            TopicMetadata topic, int segment, long offset, RoutedRequest request) {
-        var place = new CursorPosition(segment, offset);
-        if (topic.isRemoved(segment) || place.compareTo(topic.beginning()) >= 0) {
+            TopicMetadata topic, CursorPosition place, RoutedRequest request) {
+        if (topic.isRemoved(place.segment()) || place.compareTo(topic.beginning()) >= 0) {
             return false;
         }
         request.answer()
@@ -106,129 +161,73 @@ final class ReadHandlers {
         return true;
     }
 
-    private static Reply fetched(Command.Fetch fetch, List<Buffer> entries) {
-        return entries.isEmpty()
-                ? Reply.empty()
-                : new Reply.Fetched(fetch.offset() + 1, entries.get(0));
-    }
-
-    /** Reads one segment for another node; for a client it continues in the next segment. */
-    void read(TopicMetadata topic, Command.Read read, RoutedRequest request) {
-        read(topic, read, false, request);
-    }
-
-    void readRecords(TopicMetadata topic, RecordCommand.Read read, RoutedRequest request) {
-        read(
-                topic,
-                new Command.Read(read.topic(), read.segment(), read.offset(), read.maxBytes()),
-                true,
-                request);
-    }
-
-    private void read(
-            TopicMetadata topic, Command.Read read, boolean asRecords, RoutedRequest request) {
-        if (request.isForwarded()) {
-            forwarder.toHolder(
-                    request,
-                    topic,
-                    read.segment(),
-                    new Reply.Batch(read.segment() + 1, 0, List.of()),
-                    segment -> readHere(topic, segment, read, asRecords));
-        } else if (topic.segment(read.segment()).isEmpty()
-                && !topic.isRemoved(read.segment())
-                && !isNext(topic, read)) {
-            forwarder.answerUnknownSegment(request, StoredSegment.of(topic, read.segment()));
-        } else {
-            readOn(topic, read, asRecords, request);
-        }
-    }
-
-    /** A reader may know the next segment before this node does. */
-    private static boolean isNext(TopicMetadata topic, Command.Read read) {
-        return read.segment() == topic.lastSegment().number() + 1 && read.offset() == 0;
-    }
-
-    /**
-     * At the end of a sealed segment the reply names the next one, which the sender may not know
-     * yet.
-     */
-    private CompletionStage<Reply> readHere(
-            TopicMetadata topic, StoredSegment segment, Command.Read read, boolean asRecords) {
-        CompletionStage<List<Buffer>> found =
-                asRecords
-                        ? reads.recordsHere(
-                                segment, read.offset(), READ_ENTRIES_MAX, read.maxBytes())
-                        : store.read(segment, read.offset(), READ_ENTRIES_MAX, read.maxBytes());
-        return found.thenApply(
-                entries ->
-                        entries.isEmpty() && !isUnsealed(topic, read.segment())
-                                ? new Reply.Batch(read.segment() + 1, 0, entries)
-                                : new Reply.Batch(
-                                        read.segment(), read.offset() + entries.size(), entries));
-    }
-
-    void readTimed(TopicMetadata topic, Command.ReadTimed read, RoutedRequest request) {
-        if (refusesTrimmed(topic, read.segment(), read.offset(), request)) {
-            return;
-        }
-        forwarder.toHolder(
+    private void readSegment(
+            TopicMetadata topic,
+            CursorPosition place,
+            EntryCollector sink,
+            RoutedRequest request,
+            Function<ReadBatch, Reply> wording) {
+        forwarder.inSegment(
                 request,
                 topic,
-                read.segment(),
-                Reply.empty(),
+                place.segment(),
                 segment ->
-                        store.readTimed(segment, read.offset(), READ_ENTRIES_MAX, read.maxBytes())
-                                .thenApply(entries -> timed(read, entries)));
+                        segments.read(segment, place.offset(), request.isForwarded(), sink)
+                                .thenApply(result -> sink.finish(place, result))
+                                .thenApply(batch -> TopicReads.unlessLost(topic, batch))
+                                .thenApply(wording));
     }
 
-    private static Reply timed(Command.ReadTimed read, List<Buffer> entries) {
-        return entries.isEmpty()
-                ? Reply.empty()
-                : new Reply.Batch(read.segment(), read.offset() + entries.size(), entries);
+    private static EntryCollector consecutive(EntryForm form, int bytesMax) {
+        return EntryCollector.consecutive(form, Command.BATCH_ENTRIES_MAX, bytesMax);
     }
 
-    private void readOn(
-            TopicMetadata topic, Command.Read read, boolean asRecords, RoutedRequest request) {
-        var from = new CursorPosition(read.segment(), read.offset());
-        forwarder.answer(
-                request,
-                cursors.entries(StoredTopic.of(topic), asRecords)
-                        .readAt(from, READ_ENTRIES_MAX, read.maxBytes()),
-                step ->
-                        new Reply.Batch(
-                                step.next().segment(), step.next().offset(), step.entries()));
+    private static Reply reply(ReadBatch batch) {
+        return new Reply.Batch(batch.next().segment(), batch.next().offset(), batch.entries());
     }
 
     void find(TopicMetadata topic, Command.Find find, RoutedRequest request) {
         if (isUnsealed(topic, find.segment())) {
             // The node that sealed the segment may see the seal later than the sender did.
-            metadata.catchUp()
-                    .thenAccept(
-                            isUpToDate ->
-                                    StoredTopic.of(topic)
-                                            .knownIn(metadata.view())
-                                            .filter(now -> !isUnsealed(now, find.segment()))
-                                            .ifPresentOrElse(
-                                                    now -> find(now, find, request),
-                                                    () -> request.answer().accept(unsealed(find))));
+            var unused =
+                    metadata.catchUp()
+                            .thenAccept(
+                                    isUpToDate ->
+                                            StoredTopic.of(topic)
+                                                    .knownIn(metadata.view())
+                                                    .filter(now -> !isUnsealed(now, find.segment()))
+                                                    .ifPresentOrElse(
+                                                            now -> find(now, find, request),
+                                                            () ->
+                                                                    request.answer()
+                                                                            .accept(
+                                                                                    unsealed(
+                                                                                            find))));
             return;
         }
-        forwarder.toHolder(
+        forwarder.inSegment(
                 request,
                 topic,
                 find.segment(),
-                Reply.empty(),
                 segment ->
-                        store.find(segment, new ProducerSequence(find.producer(), find.sequence()))
-                                .thenApply(
-                                        offset ->
-                                                offset.isPresent()
-                                                        ? new Reply.Place(
-                                                                find.segment(), offset.getAsLong())
-                                                        : Reply.empty()));
+                        segments.ask(
+                                segment,
+                                find,
+                                request.isForwarded(),
+                                Reply.empty(),
+                                () -> findHere(segment, find)));
     }
 
-    /** What is not sealed may yet get the entry: only its writer can tell then. */
+    private CompletionStage<Reply> findHere(StoredSegment segment, Command.Find find) {
+        return stored.find(segment, new ProducerSequence(find.producer(), find.sequence()))
+                .thenApply(
+                        offset ->
+                                offset.isPresent()
+                                        ? new Reply.Place(find.segment(), offset.getAsLong())
+                                        : Reply.empty());
+    }
+
+    /** An unsealed segment may still get the entry, which only its writer can rule out. */
     private static boolean isUnsealed(TopicMetadata topic, int number) {
         return topic.segment(number)
                 .filter(segment -> segment.state() != SegmentState.SEALED)
@@ -245,32 +244,17 @@ final class ReadHandlers {
     void placeAt(TopicMetadata topic, Command.PlaceAt place, RoutedRequest request) {
         forwarder.answer(
                 request,
-                TimeSearch.find(
-                        metadata.view(),
-                        topic,
-                        place.epochMillis(),
-                        segment -> reads.offsetAt(segment, place.epochMillis())),
-                found -> found);
+                topics.placeAt(metadata.view(), topic, place.epochMillis()),
+                found -> new Reply.Place(found.segment(), found.offset()));
     }
 
     void placeIn(TopicMetadata topic, Command.PlaceIn place, RoutedRequest request) {
-        forwarder.toHolder(
+        forwarder.inSegment(
                 request,
                 topic,
                 place.segment(),
-                new Reply.Place(place.segment(), 0),
                 segment ->
-                        offsetAt(topic, segment, place.epochMillis())
+                        segments.offsetAt(segment.id(), place.epochMillis(), request.isForwarded())
                                 .thenApply(offset -> new Reply.Place(segment.number(), offset)));
-    }
-
-    /** Another node asks for the end of an open segment before a COMMIT; that needs no search. */
-    private CompletionStage<Long> offsetAt(
-            TopicMetadata topic, StoredSegment segment, long epochMillis) {
-        return epochMillis == Long.MAX_VALUE
-                        && topic.lastSegment().number() == segment.number()
-                        && topic.lastSegment().state() == SegmentState.OPEN
-                ? CompletableFuture.completedFuture(store.readableCount(segment))
-                : store.offsetAtTime(segment, epochMillis);
     }
 }

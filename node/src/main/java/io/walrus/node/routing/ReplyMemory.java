@@ -8,6 +8,7 @@ import io.walrus.node.task.Reservation;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
@@ -135,6 +136,8 @@ public final class ReplyMemory {
             return read.maxBytes();
         } else if (command instanceof RecordCommand.Read read) {
             return read.maxBytes();
+        } else if (command instanceof PlacedRead read) {
+            return read.maxBytes();
         } else if (command instanceof BackupCommand.Dump dump) {
             return dump.maxBytes();
         } else if (command instanceof GroupCommand.TakeRecords records) {
@@ -167,6 +170,8 @@ public final class ReplyMemory {
             return new BackupCommand.Dump(dump.topic(), dump.segment(), dump.offset(), bytes);
         } else if (command instanceof RecordCommand.Read read) {
             return new RecordCommand.Read(read.topic(), read.segment(), read.offset(), bytes);
+        } else if (command instanceof PlacedRead read) {
+            return new PlacedRead(read.topic(), read.segment(), read.offset(), bytes);
         } else if (command instanceof GroupCommand.TakeRecords records) {
             return new GroupCommand.TakeRecords((GroupCommand.Take) limited(records.take(), bytes));
         } else if (command instanceof RecordCommand.Get get) {

@@ -4,14 +4,11 @@ import io.vertx.core.Future;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.metadata.SegmentId;
-import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.node.cursor.SegmentHolders;
-import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.read.ReadErrors;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -20,7 +17,6 @@ import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -36,7 +32,7 @@ final class RequestForwarder {
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final PeerLinks peers;
-    private final SegmentReader reads;
+
     private final LongSupplier clockNanos;
     private final Waiters waiters;
     private final Consumer<RoutedRequest> retry;
@@ -45,13 +41,12 @@ final class RequestForwarder {
             LeaseHolder self,
             MetadataService metadata,
             PeerLinks peers,
-            SegmentReader reads,
             Waiters waiters,
             Consumer<RoutedRequest> retry,
             LongSupplier clockNanos) {
         this.waiters = waiters;
         this.retry = retry;
-        this.reads = reads;
+
         this.self = self;
         this.metadata = metadata;
         this.peers = peers;
@@ -71,64 +66,30 @@ final class RequestForwarder {
         }
     }
 
-    /**
-     * Runs a request on a node that holds a segment: on this one if it can, on the next one if its
-     * disk fails.
-     *
-     * @param ifEmpty the reply for a segment that was sealed without entries; its leader may have
-     *     left the cluster and is not asked
-     */
-    void toHolder(
+    /** Answers a request about one segment, unless that was removed or does not exist. */
+    void inSegment(
             RoutedRequest request,
             TopicMetadata topic,
             int number,
-            Reply ifEmpty,
-            Function<StoredSegment, CompletionStage<Reply>> here) {
-        Optional<SegmentMetadata> segment = topic.segment(number);
+            Function<StoredSegment, CompletionStage<Reply>> reply) {
+        StoredSegment segment = StoredSegment.of(topic, number);
         if (topic.isRemoved(number)) {
             answerRemoved(request, topic, number);
-        } else if (segment.isEmpty()) {
-            answerUnknownSegment(request, StoredSegment.of(topic, number));
-        } else if (segment.get().isSealedEmpty() && !segment.get().isGivenUp()) {
-            request.answer().accept(ifEmpty);
-        } else if (segment.get().isLost(metadata.view())) {
-            request.answer()
-                    .accept(SegmentReader.lost(new SegmentId(topic.name(), number), segment.get()));
+        } else if (topic.segment(number).isEmpty()) {
+            answerUnknownSegment(request, segment);
         } else {
-            List<Integer> holders =
-                    SegmentHolders.of(metadata.view(), segment.get(), self.nodeId());
-            if (!holders.isEmpty() && holders.get(0) == self.nodeId()) {
-                StoredSegment held = StoredSegment.of(topic, number);
-                answerFromHere(
-                        request,
-                        held,
-                        reads.here(
-                                held,
-                                segment.get(),
-                                () -> here.apply(held),
-                                RequestForwarder::isEnd),
-                        holders.subList(1, holders.size()));
-            } else {
-                toFirst(request, holders);
-            }
+            answer(request, reply.apply(segment), Function.identity());
         }
     }
 
     /** A node that asks for it has not heard of the removal yet, and will. */
     private static void answerRemoved(RoutedRequest request, TopicMetadata topic, int number) {
-        Reply.Err removed = SegmentReader.removed(topic, number);
+        Reply.Err removed = ReadErrors.removed(topic, number);
         request.answer()
                 .accept(
                         request.isForwarded()
                                 ? new Reply.Err(ErrorCode.NO_LEADER, removed.message())
                                 : removed);
-    }
-
-    /** Whether a reply may say that a segment has nothing more. */
-    private static boolean isEnd(Reply reply) {
-        return reply instanceof Reply.Batch batch
-                ? batch.entries().isEmpty()
-                : !(reply instanceof Reply.Fetched);
     }
 
     /** The sender may have seen the segment on another node, so this one catches up first. */
@@ -157,62 +118,6 @@ final class RequestForwarder {
                                                 : Refusals.unreachable());
                             }
                         });
-    }
-
-    private void answerFromHere(
-            RoutedRequest request,
-            StoredSegment held,
-            CompletionStage<Reply> outcome,
-            List<Integer> others) {
-        outcome.whenComplete(
-                (reply, failure) -> {
-                    if (failure == null) {
-                        request.answer().accept(reply);
-                    } else if (held.isRemovedIn(metadata.view())) {
-                        metadata.view()
-                                .topic(held.topic().name())
-                                .ifPresent(topic -> answerRemoved(request, topic, held.number()));
-                    } else if (others.isEmpty() || request.isForwarded()) {
-                        refuseOrWait(request, Refusals.of(failure));
-                    } else {
-                        toFirst(request, others);
-                    }
-                });
-    }
-
-    /** The next holder is asked where a node is slow or gone, or cannot read its disk. */
-    private void toFirst(RoutedRequest request, List<Integer> holders) {
-        if (holders.size() == 1) {
-            forward(request, holders.get(0));
-            return;
-        }
-        Optional<NodeMetadata> node =
-                holders.stream().findFirst().flatMap(first -> metadata.view().node(first));
-        if (request.isForwarded() || node.isEmpty()) {
-            refuseOrWait(
-                    request,
-                    new Reply.Err(
-                            ErrorCode.NO_LEADER,
-                            holders.isEmpty()
-                                    ? "the segment's replicas are still agreeing on its entry count; try again"
-                                    : "this request must be answered by one of the nodes "
-                                            + holders
-                                            + "; try again"));
-            return;
-        }
-        peers.askBriefly(node.get(), request.toForward())
-                .onSuccess(
-                        reply -> {
-                            if (reply instanceof Reply.Err err && isOfOneNode(err.code())) {
-                                toFirst(request, holders.subList(1, holders.size()));
-                            } else {
-                                relay(request, reply);
-                            }
-                        });
-    }
-
-    private static boolean isOfOneNode(ErrorCode code) {
-        return code.mayRetry() || code == ErrorCode.DAMAGED || code == ErrorCode.STORAGE_FAILED;
     }
 
     private static Reply noSegment(TopicMetadata topic, int number) {

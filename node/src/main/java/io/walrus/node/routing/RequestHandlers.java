@@ -9,11 +9,11 @@ import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.cursor.CursorBounds;
 import io.walrus.node.cursor.CursorSkip;
 import io.walrus.node.cursor.NamedCursors;
-import io.walrus.node.cursor.SegmentReader;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.read.SegmentReader;
 import io.walrus.node.replica.ReplicaRequests;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.TopicSizes;
@@ -28,6 +28,7 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
@@ -90,9 +91,9 @@ final class RequestHandlers {
         this.restores =
                 new Restores(self, metadata, store, peers, changes::liveNodes, changes.topicsMax());
         this.forwarder =
-                new RequestForwarder(self, metadata, peers, reads, waiters, this::run, clockNanos);
+                new RequestForwarder(self, metadata, peers, waiters, this::run, clockNanos);
 
-        var places = new ReadHandlers(forwarder, metadata, store, reads, cursors);
+        var places = new ReadHandlers(forwarder, metadata, store.reads(), reads);
         on(Command.Fetch.class, places::fetch);
         on(Command.Read.class, places::read);
         on(Command.ReadTimed.class, places::readTimed);
@@ -100,6 +101,7 @@ final class RequestHandlers {
         on(Command.PlaceAt.class, places::placeAt);
         on(Command.PlaceIn.class, places::placeIn);
         on(RecordCommand.Read.class, places::readRecords);
+        on(PlacedRead.class, places::readPlaced);
 
         var offsets = new OffsetHandlers(forwarder, metadata, reads);
         on(RecordCommand.Locate.class, offsets::locate);

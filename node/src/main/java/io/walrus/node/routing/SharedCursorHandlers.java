@@ -6,7 +6,6 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.CursorSkip;
 import io.walrus.node.cursor.SharedCursor;
 import io.walrus.node.cursor.SharedCursors;
-import io.walrus.node.cursor.TopicEntries;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
@@ -69,13 +68,11 @@ final class SharedCursorHandlers {
         forwarder.toLeader(
                 request,
                 topic,
-                () -> {
-                    TopicEntries entries = cursors.entries(StoredTopic.of(topic));
-                    forwarder.answer(
-                            request,
-                            entries.cursor(entries.term()),
-                            place -> new Reply.Place(place.segment(), place.offset()));
-                });
+                () ->
+                        forwarder.answer(
+                                request,
+                                cursors.position(StoredTopic.of(topic)),
+                                place -> new Reply.Place(place.segment(), place.offset())));
     }
 
     void skip(TopicMetadata topic, Command.Skip skip, RoutedRequest request) {

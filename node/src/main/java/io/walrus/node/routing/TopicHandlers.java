@@ -48,9 +48,9 @@ final class TopicHandlers {
 
     private void rollHere(TopicMetadata topic, RoutedRequest request) {
         StoredSegment segment = StoredSegment.of(topic, topic.lastSegment().number());
-        if (store.readableCount(segment) > 0) {
+        if (store.reads().readableCount(segment) > 0) {
             forwarder.answer(request, rollover.start(segment), done -> Reply.ok());
-        } else if (store.isTopicEnd(segment, topic.epoch())) {
+        } else if (store.writers().isTopicEnd(segment, topic.epoch())) {
             request.answer().accept(Reply.ok());
         } else {
             forwarder.refuse(

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
+import io.walrus.node.storage.HoleException;
 import io.walrus.node.storage.SegmentStateException;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Failures;
@@ -40,6 +41,9 @@ public final class Refusals {
         }
         if (cause instanceof SegmentStateException) {
             return Reason.CHANGED.refusal(message);
+        }
+        if (cause instanceof HoleException) {
+            return new RefusedException(ErrorCode.UNSUPPORTED, String.valueOf(cause.getMessage()));
         }
         if (cause instanceof RejectedExecutionException) {
             return new RefusedException(ErrorCode.STOPPING, "the node is stopping");

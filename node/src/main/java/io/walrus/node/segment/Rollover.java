@@ -159,7 +159,7 @@ public final class Rollover {
      * the disk.
      */
     private CompletionStage<Void> leaveWithoutLog(Leadership led) {
-        store.retire(led.segment(), led.epoch());
+        store.writers().retire(led.segment(), led.epoch());
         Optional<SegmentMetadata> empty =
                 toSeal(led).filter(ours -> !ours.isUnused() && isUntouched(led.segment(), ours));
         Stalls.Work work = track(led);
@@ -283,12 +283,12 @@ public final class Rollover {
         // The cursor may have a position to store, for which it must still be able to open the
         // writer.
         CompletionStage<Void> still =
-                self.opened(ours.get()) && !store.wasOpened(segment)
+                self.opened(ours.get()) && !store.writers().wasOpened(segment)
                         ? freeze(led)
                         : CompletableFuture.completedStage(null);
         return still.thenCompose(
                 frozenNow -> {
-                    store.retire(segment, led.epoch());
+                    store.writers().retire(segment, led.epoch());
                     return toSeal(led)
                             .map(known -> end(led, known, work))
                             .orElseGet(() -> CompletableFuture.completedStage(null));
@@ -321,7 +321,7 @@ public final class Rollover {
         return metadata.view().featureLevel() >= FeatureLevel.BATCHES
                 && ours.state() == SegmentState.OPEN
                 && self.opened(ours)
-                && !store.wasOpened(segment)
+                && !store.writers().wasOpened(segment)
                 && !store.replicas().isHeld(segment);
     }
 
@@ -345,7 +345,8 @@ public final class Rollover {
 
     private CompletionStage<Void> seal(Leadership led, SegmentMetadata ours, Stalls.Work work) {
         StoredSegment segment = led.segment();
-        return store.seal(segment)
+        return store.writers()
+                .seal(segment)
                 .thenCompose(count -> freeze(led).thenApply(still -> count))
                 .thenCompose(count -> sealEverywhere(segment, ours, count, work))
                 .thenCompose(
@@ -386,7 +387,7 @@ public final class Rollover {
     public CompletionStage<Void> giveUp(StoredSegment segment, Set<Integer> avoided) {
         Optional<Leadership> current = current(segment);
         if (current.isEmpty()) {
-            store.stopWriting(segment);
+            store.writers().stopWriting(segment);
             return CompletableFuture.completedStage(null);
         }
         Leadership led = current.get();
@@ -407,8 +408,8 @@ public final class Rollover {
     private CompletionStage<Void> giveUp(Leadership led, Set<Integer> avoided) {
         // The next leader may acknowledge entries before this node sees that it has lost the
         // segment.
-        store.retire(led.segment(), led.epoch());
-        store.stopWriting(led.segment());
+        store.writers().retire(led.segment(), led.epoch());
+        store.writers().stopWriting(led.segment());
         return NextLeader.chosen(metadata, () -> beginSeal(led, avoided))
                 .thenAccept(outcome -> requireSealed(led, outcome));
     }

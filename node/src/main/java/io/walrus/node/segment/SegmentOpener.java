@@ -98,7 +98,7 @@ public final class SegmentOpener implements SegmentDemand {
     }
 
     private CompletionStage<Void> openWriter(StoredSegment segment) {
-        if (store.wasOpened(segment)) {
+        if (store.writers().wasOpened(segment)) {
             return CompletableFuture.completedStage(null);
         }
         SegmentMetadata known = requireLed(segment);
@@ -118,8 +118,8 @@ public final class SegmentOpener implements SegmentDemand {
                     SegmentLimits.SEGMENTS_MAX);
         }
         var quorum = DurableQuorum.of(self.nodeId(), known.replicas(), known.ackQuorum());
-        return store.openSegment(
-                        segment, known.epoch(), quorum, replicas.open(segment, known, quorum))
+        return store.writers()
+                .openSegment(segment, known.epoch(), quorum, replicas.open(segment, known, quorum))
                 .whenComplete(
                         (done, failure) -> {
                             if (failure != null) {

@@ -154,7 +154,7 @@ public final class SegmentReconciler {
             reconcileOpen(view, segment, known);
         } else if (known.isReplicated()) {
             // What this node has not sealed itself is sealed by the other replicas.
-            known.count().ifPresent(count -> store.sealedByOthers(segment, count));
+            known.count().ifPresent(count -> store.writers().sealedByOthers(segment, count));
             replicas.close(segment);
         } else if (known.state() == SegmentState.SEALING) {
             rollover.startInBackground(segment);
@@ -164,8 +164,8 @@ public final class SegmentReconciler {
     private void reconcileOpen(ClusterMetadata view, StoredSegment segment, SegmentMetadata known) {
         if (!self.opened(known)) {
             rollover.startInBackground(segment);
-        } else if (store.wasOpened(segment)) {
-            if (store.isStopped(segment)) {
+        } else if (store.writers().wasOpened(segment)) {
+            if (store.writers().isStopped(segment)) {
                 // In case the writer's own report was missed.
                 rollover.start(segment);
             }

@@ -64,11 +64,6 @@ public final class CursorLogs {
                 workers);
     }
 
-    /** Reads a topic's last position, unless that has been done, and so finds damage to it. */
-    public CompletionStage<?> check(StoredTopic topic) {
-        return read(topic, CursorLog::place);
-    }
-
     /** Returns the topics whose log is known to be damaged, in the order of their ids. */
     public List<StoredTopic> damaged() {
         return suspects.stream()
@@ -92,8 +87,26 @@ public final class CursorLogs {
                 .thenCompose(stored -> stored);
     }
 
+    /** The stored position of a topic's shared cursor; the start if this node never owned it. */
+    public CompletionStage<CursorPosition> position(StoredTopic topic) {
+        return read(topic, CursorLog::place);
+    }
+
+    /** The position that the leader of that segment has stored here; the start if it has none. */
+    public CompletionStage<CursorPosition> position(StoredTopic topic, int term) {
+        return read(topic, log -> log.place(term));
+    }
+
+    /**
+     * Stores the position of a topic's shared cursor as the fsync policy promises. Fails for an
+     * earlier position than the stored one, because a cursor never goes back.
+     */
+    public CompletionStage<Void> move(StoredTopic topic, CursorPosition place) {
+        return move(topic, CursorLog.NO_TERM, place);
+    }
+
     /** Reads a position from a topic's log; the start if the cursor has never moved here. */
-    CompletionStage<CursorPosition> read(
+    private CompletionStage<CursorPosition> read(
             StoredTopic topic, Function<CursorLog, CursorPosition> position) {
         CursorLog log = open.get(topic);
         if (log != null) {
@@ -109,8 +122,8 @@ public final class CursorLogs {
         }
     }
 
-    /** Runs {@link CursorLog#move(int, CursorPosition)} without blocking the caller. */
-    CompletionStage<Void> move(StoredTopic topic, int term, CursorPosition place) {
+    /** Like the method above, for the leader of that segment. */
+    public CompletionStage<Void> move(StoredTopic topic, int term, CursorPosition place) {
         CompletionStage<Void> moved = tryAdvance(topic, term, place);
         return moved != null
                 ? moved

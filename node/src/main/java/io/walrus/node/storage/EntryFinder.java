@@ -116,7 +116,7 @@ final class EntryFinder {
                     add(rows, mark.sequence(), entry.offset());
                 }
             }
-            offset += entries.size();
+            offset = entries.get(entries.size() - 1).offset() + 1;
         }
         return rows;
     }

@@ -1,5 +1,6 @@
 package io.walrus.node.storage;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
@@ -22,7 +23,7 @@ import java.nio.ByteOrder;
  *
  * <p>A payload whose buffer has enough space in front of its position is not copied.
  */
-final class EntryHeader {
+public final class EntryHeader {
 
     /** The longest one, in bytes. */
     static final int BYTES_MAX = 17;
@@ -66,18 +67,35 @@ final class EntryHeader {
                 .put(head, same, same.position(), same.remaining());
     }
 
+    /**
+     * Returns an entry that another node has sent as the log would show it, without a producer. The
+     * header overwrites the byte before {@code start}, if there is one.
+     */
+    public static ByteBuffer inFrontOf(Buffer entry, int start, boolean isRecord) {
+        return wrap(
+                Payloads.inPlace(entry.slice(start, entry.length()), Math.min(start, KIND_BYTES)),
+                ProducerSequence.NONE,
+                0,
+                isRecord);
+    }
+
+    /** The index of the payload or encoded record that follows the header. */
+    public static int bodyStart(long offset, ByteBuffer stored) {
+        return stored.position() + length(offset, stored);
+    }
+
     /** The length of the header at the buffer's position. */
     static int length(long offset, ByteBuffer stored) {
         return (kind(offset, stored) & NUMBERED) == 0 ? KIND_BYTES : BYTES_MAX;
     }
 
     /** Whether the header at the buffer's position is followed by an encoded record. */
-    static boolean isRecord(ByteBuffer stored) {
+    public static boolean isRecord(ByteBuffer stored) {
         return (kindIn(stored) & RECORD) != 0;
     }
 
     /** The index of the plain payload, which for a record is its value. */
-    static int payloadStart(ByteBuffer stored, int headerEnd) {
+    public static int payloadStart(ByteBuffer stored, int headerEnd) {
         return isRecord(stored) ? RecordFormat.valueStart(stored, headerEnd) : headerEnd;
     }
 

@@ -1,32 +1,39 @@
 package io.walrus.node.storage;
 
-import io.walrus.wal.EntryVisitor;
+import io.walrus.metadata.SegmentMetadata;
 import java.nio.ByteBuffer;
 
-/** Receives entries directly from the log, for a reader that converts them in one pass. */
-@FunctionalInterface
+/**
+ * Receives the entries of a read, directly from the log if this node holds them.
+ *
+ * <p>Offsets ascend, but need not be consecutive: a segment may have holes. The methods are called
+ * on one thread at a time, and must not block.
+ */
 public interface RecordSink {
 
-    /**
-     * Offers the next entry. Called on one thread at a time; must not block.
-     *
-     * @param bytes holds the entry from {@code start} to its limit, and is valid only during the
-     *     call
-     * @param isRecord whether the entry is an encoded record instead of a plain payload
-     * @return false if the entry was not taken, which ends the read
-     */
-    boolean offer(long appendedMillis, ByteBuffer bytes, int start, boolean isRecord);
+    /** Announces the segment that the following entries belong to. */
+    default void startSegment(SegmentMetadata segment) {}
 
     /**
-     * Returns a visitor that offers the entries of a segment's log before the offset {@code end}.
+     * Offers the next entry.
+     *
+     * @param offset the entry's offset in its segment
+     * @param stored the {@link EntryHeader} at the buffer's position, followed by the body up to
+     *     its limit. It is valid only during the call, and must not be changed
+     * @return false if the entry was not taken, which ends the read before it
      */
-    default EntryVisitor before(long end) {
-        return (offset, appendedMillis, stored) ->
-                offer(
-                                appendedMillis,
-                                stored,
-                                stored.position() + EntryHeader.length(offset, stored),
-                                EntryHeader.isRecord(stored))
-                        && offset + 1 < end;
+    boolean offer(long offset, long appendedMillis, ByteBuffer stored);
+
+    /** The read ends once the sink has taken this many entries. */
+    default int entriesMax() {
+        return Integer.MAX_VALUE;
+    }
+
+    /** How many bytes to request if another node has the entries. It sends at least one entry. */
+    int bytesWanted();
+
+    /** Whether the sink ignores times, keys and headers, which the oldest release cannot send. */
+    default boolean needsOnlyPayloads() {
+        return false;
     }
 }

@@ -27,6 +27,7 @@ import java.util.function.ToLongFunction;
 public final class ReplicaStore {
 
     private final Wal wal;
+    private final SegmentLog log;
     private final Executor workers;
     private final CursorLogs cursors;
     private final DamageRecord damage;
@@ -46,11 +47,16 @@ public final class ReplicaStore {
      * @param whenDamaged called each time a read finds damage
      */
     ReplicaStore(
-            Wal wal, Executor workers, CursorLogs cursors, Consumer<StoredSegment> whenDamaged) {
+            Wal wal,
+            SegmentLog log,
+            Executor workers,
+            CursorLogs cursors,
+            Consumer<StoredSegment> whenDamaged) {
         this.cursors = cursors;
         this.damage = new DamageRecord(wal);
         this.whenDamaged = whenDamaged;
         this.wal = wal;
+        this.log = log;
         this.workers = workers;
         this.producers = new SealedProducers(wal, this, workers);
         this.seals = new SharedSeals(wal, workers);
@@ -59,11 +65,6 @@ public final class ReplicaStore {
     /** The producers of the sealed segments on this node, including those that it led. */
     public SealedProducers producers() {
         return producers;
-    }
-
-    /** The logs of the shared cursors on this node. */
-    public CursorLogs cursors() {
-        return cursors;
     }
 
     private ReplicaWriter writer(StoredSegment segment) {
@@ -140,16 +141,29 @@ public final class ReplicaStore {
     }
 
     /**
-     * Entries as the log keeps them, at least one if there is one; also those that no reader may
-     * see yet. What was appended together is not divided.
+     * Entries as the log keeps them, for a copy or a backup: at least one if there is one, and also
+     * those that no reader may see yet. What was appended together is not divided.
+     *
+     * <p>Copies and backups number their entries by counting them. The result therefore starts
+     * exactly at the offset and ends before the first hole, and a read at a hole fails.
      */
     public CompletionStage<List<Entry>> raw(StoredSegment segment, long offset, int bytesMax) {
         return onWorker(
-                () ->
-                        read(
-                                segment,
-                                offset,
-                                () -> wal.readBatchesAt(streamOf(segment), offset, bytesMax)));
+                () -> {
+                    boolean isWritten = offset < count(segment);
+                    List<Entry> entries =
+                            read(segment, offset, () -> log.batches(segment, offset, bytesMax));
+                    int consecutive = 0;
+                    while (consecutive < entries.size()
+                            && entries.get(consecutive).offset() == offset + consecutive) {
+                        consecutive++;
+                    }
+                    if (consecutive == 0
+                            && (!entries.isEmpty() || (isWritten && offset < count(segment)))) {
+                        throw new HoleException(segment, offset);
+                    }
+                    return entries.subList(0, consecutive);
+                });
     }
 
     /** Runs a read that starts at that offset, and records the damage that it finds. */

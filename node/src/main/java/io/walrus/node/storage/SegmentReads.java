@@ -2,13 +2,13 @@ package io.walrus.node.storage;
 
 import static io.walrus.node.storage.SegmentStreams.streamOf;
 
-import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.node.storage.ReadResult.Stop;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -17,54 +17,149 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The reads of a {@link SegmentStore}: how far a segment may be read, and on which thread. */
-final class SegmentReads {
+/**
+ * Reads this node's copies of segments. It decides how far a segment may be read, and on which
+ * thread. Any thread may call; nothing blocks.
+ */
+public final class SegmentReads {
 
     private final Wal wal;
+    private final SegmentLog log;
     private final ReplicaStore replicas;
-    private final Map<StoredSegment, SegmentWriter> writers;
+    private final SegmentWriters writers;
+    private final EntryFinder finder;
     private final Executor workers;
     private final boolean readsMemory;
     private final WarmRanges warm;
-    private final Function<StoredSegment, OptionalLong> agreedCount;
     private final Consumer<StoredSegment> whenDamaged;
+    private volatile Function<StoredSegment, OptionalLong> agreedCount =
+            segment -> OptionalLong.empty();
 
     SegmentReads(
             Wal wal,
+            SegmentLog log,
             ReplicaStore replicas,
-            Map<StoredSegment, SegmentWriter> writers,
+            SegmentWriters writers,
+            EntryFinder finder,
             Executor workers,
             boolean readsMemory,
             WarmRanges warm,
-            Function<StoredSegment, OptionalLong> agreedCount,
             Consumer<StoredSegment> whenDamaged) {
         this.wal = wal;
+        this.log = log;
         this.replicas = replicas;
         this.writers = writers;
+        this.finder = finder;
         this.workers = workers;
         this.readsMemory = readsMemory;
         this.warm = warm;
-        this.agreedCount = agreedCount;
         this.whenDamaged = whenDamaged;
     }
 
-    long readableCount(StoredSegment segment) {
-        SegmentWriter writer = writers.get(segment);
+    /**
+     * Sets who knows the final counts of sealed segments. A replica may have more entries than
+     * that, which nobody may read: their writers were told that they are not stored.
+     */
+    public void agreedCount(Function<StoredSegment, OptionalLong> counts) {
+        agreedCount = counts;
+    }
+
+    /**
+     * Offers the readable entries from an offset on to a sink.
+     *
+     * @return stops at {@link Stop#LIMIT} or {@link Stop#END_OF_SEGMENT}. It fails only if the sink
+     *     has taken nothing, so a damaged entry is reported by the read that starts at it
+     */
+    public CompletionStage<ReadResult> read(StoredSegment segment, long offset, RecordSink sink) {
+        try {
+            long end = endFor(segment, offset);
+            if (offset >= end
+                    || isInMemory(segment, offset, Math.min(end - offset, sink.entriesMax()))) {
+                return CompletableFuture.completedFuture(
+                        new Pass(segment, offset, end, sink).run());
+            }
+        } catch (RuntimeException | Error refused) {
+            return CompletableFuture.failedFuture(new CompletionException(refused));
+        }
+        return CompletableFuture.supplyAsync(() -> readOnWorker(segment, offset, sink), workers);
+    }
+
+    /**
+     * The end of what may be read: the acknowledged entries of a writable segment, and all of a
+     * recovered or sealed one. It is 0 if the segment is not held here.
+     */
+    public long readableCount(StoredSegment segment) {
+        SegmentWriter writer = writers.find(segment);
         if (writer != null && !writer.isStopped()) {
             return writer.ackedCount();
         }
         long stored = replicas.count(segment);
         // A writer that was opened meanwhile may have stored entries that are not acknowledged.
-        writer = writer == null ? writers.get(segment) : writer;
+        writer = writer == null ? writers.find(segment) : writer;
         long unsealed = writer == null ? Long.MAX_VALUE : writer.ackedCount();
         return Math.min(stored, agreedCount.apply(segment).orElse(unsealed));
+    }
+
+    /**
+     * The offset from which all entries were appended at or after a time, in milliseconds since
+     * 1970. It is the end of what may be read if there are none.
+     */
+    public CompletionStage<Long> offsetAtTime(StoredSegment segment, long epochMillis) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    long end = wholeCount(segment);
+                    Instant time = Instant.ofEpochMilli(epochMillis);
+                    return end == 0
+                            ? 0
+                            : Math.min(end, wal.offsetAtTime(streamOf(segment), time).orElse(end));
+                },
+                workers);
+    }
+
+    /**
+     * The offset of a numbered entry in a sealed segment, if it has that entry. This reads the
+     * segment, unless it was recently sealed here.
+     *
+     * @return fails with an {@link IllegalStateException} while that cannot be determined
+     */
+    public CompletionStage<OptionalLong> find(StoredSegment segment, ProducerSequence mark) {
+        return finder.find(streamOf(segment), mark)
+                .thenApply(
+                        offset ->
+                                offset.orElse(Long.MAX_VALUE) < wholeCount(segment)
+                                        ? offset
+                                        : OptionalLong.empty());
+    }
+
+    private ReadResult readOnWorker(StoredSegment segment, long offset, RecordSink sink) {
+        long end = endFor(segment, offset);
+        ReadResult result = new Pass(segment, offset, end, sink).run();
+        if (readsMemory && result.count() == sink.entriesMax()) {
+            long next = result.next().offset();
+            warm.afterRead(
+                    segment, offset, next - offset, end, ahead -> readAhead(segment, next, ahead));
+        }
+        return result;
+    }
+
+    private void readAhead(StoredSegment segment, long offset, EntryVisitor visitor) {
+        try {
+            log.visit(segment, offset, visitor);
+        } catch (WalException unreadable) {
+            // The read that asks for these entries reports it.
+        }
+    }
+
+    private long endFor(StoredSegment segment, long offset) {
+        long readable = readableCount(segment);
+        return offset < readable ? readable : wholeCount(segment);
     }
 
     /**
      * The readable entries, for an answer that depends on where the segment ends. A copy with fewer
      * entries than the sealed count is damaged, and must not pass for a shorter segment.
      */
-    long wholeCount(StoredSegment segment) {
+    private long wholeCount(StoredSegment segment) {
         OptionalLong agreed = agreedCount.apply(segment);
         if (agreed.isEmpty()) {
             return readableCount(segment);
@@ -80,109 +175,75 @@ final class SegmentReads {
         return agreed.getAsLong();
     }
 
-    long offsetAtTime(StoredSegment segment, long epochMillis) {
-        long readable = wholeCount(segment);
-        if (readable == 0) {
-            return 0;
-        }
-        return Math.min(
-                readable,
-                wal.offsetAtTime(streamOf(segment), Instant.ofEpochMilli(epochMillis))
-                        .orElse(readable));
-    }
-
-    CompletionStage<List<Buffer>> read(
-            StoredSegment segment,
-            long offset,
-            int entriesMax,
-            int bytesMax,
-            PayloadCollector.Form form) {
-        try {
-            long end = endFor(segment, offset);
-            int count = (int) Math.min(Math.max(0, end - offset), entriesMax);
-            if (count <= 0) {
-                return CompletableFuture.completedFuture(List.of());
-            }
-            if (isInMemory(segment, offset, count)) {
-                return CompletableFuture.completedFuture(
-                        collect(segment, offset, count, bytesMax, form));
-            }
-        } catch (RuntimeException | Error refused) {
-            return CompletableFuture.failedFuture(new CompletionException(refused));
-        }
-        return CompletableFuture.supplyAsync(
-                () -> readOnWorker(segment, offset, entriesMax, bytesMax, form), workers);
-    }
-
-    private List<Buffer> readOnWorker(
-            StoredSegment segment,
-            long offset,
-            int entriesMax,
-            int bytesMax,
-            PayloadCollector.Form form) {
-        long end = endFor(segment, offset);
-        if (end <= offset) {
-            return List.of();
-        }
-        List<Buffer> entries =
-                collect(segment, offset, (int) Math.min(end - offset, entriesMax), bytesMax, form);
-        if (readsMemory && entries.size() == entriesMax) {
-            warm.afterRead(
-                    segment,
-                    offset,
-                    entriesMax,
-                    end,
-                    ahead -> readAhead(segment, offset + entriesMax, ahead));
-        }
-        return entries;
-    }
-
-    private List<Buffer> collect(
-            StoredSegment segment,
-            long offset,
-            int count,
-            int bytesMax,
-            PayloadCollector.Form form) {
-        var collector = new PayloadCollector(count, bytesMax, form);
-        visit(segment, offset, collector);
-        return collector.payloads();
-    }
-
-    private void readAhead(StoredSegment segment, long offset, EntryVisitor visitor) {
-        try {
-            wal.visit(streamOf(segment), offset, visitor);
-        } catch (WalException unreadable) {
-            // The read that asks for these entries reports it.
-        }
-    }
-
-    CompletionStage<Void> readInto(StoredSegment segment, long offset, RecordSink sink) {
-        return CompletableFuture.runAsync(
-                () -> {
-                    long end = endFor(segment, offset);
-                    if (offset < end) {
-                        visit(segment, offset, sink.before(end));
-                    }
-                },
-                isInMemory(segment, offset, Integer.MAX_VALUE) ? Runnable::run : workers);
-    }
-
-    private void visit(StoredSegment segment, long offset, EntryVisitor visitor) {
-        replicas.read(segment, offset, () -> wal.visit(streamOf(segment), offset, visitor));
-    }
-
-    private long endFor(StoredSegment segment, long offset) {
-        long readable = readableCount(segment);
-        return offset < readable ? readable : wholeCount(segment);
-    }
-
     /** Whether the entries are few and in memory, so that the calling thread may read them. */
-    private boolean isInMemory(StoredSegment segment, long offset, int entriesMax) {
-        SegmentWriter writer = writers.get(segment);
-        boolean isTail =
-                writer != null
-                        && writer.isReadAtOnce(
-                                offset, Math.min(writer.ackedCount() - offset, entriesMax));
-        return readsMemory && (isTail || warm.isWarm(segment, offset, entriesMax));
+    private boolean isInMemory(StoredSegment segment, long offset, long count) {
+        SegmentWriter writer = writers.find(segment);
+        return readsMemory
+                && ((writer != null && writer.isReadAtOnce(offset, count))
+                        || warm.isWarm(segment, offset, count));
+    }
+
+    /** One read of the offsets {@code [from, end)}. */
+    private final class Pass implements EntryVisitor {
+
+        private final StoredSegment segment;
+        private final long from;
+        private final long end;
+        private final RecordSink sink;
+        private final int entriesMax;
+        private long next;
+        private int count;
+        private boolean isRefused;
+
+        Pass(StoredSegment segment, long from, long end, RecordSink sink) {
+            this.segment = segment;
+            this.from = from;
+            this.end = end;
+            this.sink = sink;
+            this.entriesMax = sink.entriesMax();
+            this.next = from;
+        }
+
+        ReadResult run() {
+            try {
+                if (from < end) {
+                    visitLog();
+                }
+            } catch (RuntimeException unreadable) {
+                if (count == 0) {
+                    throw unreadable;
+                }
+            }
+            return new ReadResult(
+                    new CursorPosition(segment.number(), next),
+                    next < end ? Stop.LIMIT : Stop.END_OF_SEGMENT,
+                    count);
+        }
+
+        private void visitLog() {
+            long resume = replicas.read(segment, from, () -> log.visit(segment, from, this));
+            if (isRefused) {
+                return;
+            }
+            next = Math.min(resume, end);
+            if (next == from) {
+                throw new SegmentStateException(
+                        "%s was replaced on this node while it was read".formatted(segment));
+            }
+        }
+
+        @Override
+        public boolean visit(long offset, long appendedMillis, ByteBuffer stored) {
+            if (offset >= end) {
+                return false;
+            }
+            next = offset;
+            if (!sink.offer(offset, appendedMillis, stored)) {
+                isRefused = true;
+                return false;
+            }
+            next++;
+            return ++count < entriesMax && next < end;
+        }
     }
 }

@@ -32,7 +32,7 @@ public record StoredStream(StoredTopic topic, Optional<StoredSegment> segment) {
             return EntryHeader.isOn(bytes)
                     ? bytes.position(
                                     EntryHeader.payloadStart(
-                                            bytes, bytes.position() + EntryHeader.length(0, bytes)))
+                                            bytes, EntryHeader.bodyStart(0, bytes)))
                             .slice()
                     : stored;
         }

@@ -58,7 +58,7 @@ final class WarmRanges {
     void afterRead(
             StoredSegment segment,
             long offset,
-            int count,
+            long count,
             long end,
             Consumer<EntryVisitor> following) {
         long next = offset + count;

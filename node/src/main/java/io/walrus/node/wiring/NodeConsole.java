@@ -101,7 +101,7 @@ public final class NodeConsole {
 
             @Override
             public LongSummaryStatistics all() {
-                return wiring.store().openCounts();
+                return wiring.store().writers().openCounts();
             }
         };
     }

@@ -308,13 +308,15 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     public OptionalLong readableCount(TopicMetadata topic, SegmentMetadata segment) {
         return segment.leaderNode() == options.nodeId()
                 ? OptionalLong.of(
-                        wiring.store().readableCount(stored(topic).segment(segment.number())))
+                        wiring.store()
+                                .reads()
+                                .readableCount(stored(topic).segment(segment.number())))
                 : OptionalLong.empty();
     }
 
     @Override
     public CompletionStage<CursorPosition> cursor(TopicMetadata topic) {
-        return wiring.store().cursor(stored(topic));
+        return wiring.store().cursors().position(stored(topic));
     }
 
     @Override

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.node.read.EntryCollector;
+import io.walrus.node.read.ReadBatch;
+import io.walrus.node.read.ReadBatches;
 import io.walrus.node.segment.RefusedException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -146,7 +149,7 @@ class SharedCursorTest {
         source.failure = null;
         get();
         assertThat(got).containsExactly("e0", "e1", "node 3 is away", "e2");
-        source.failure = new TopicEntries.NotOwnerException("events", "");
+        source.failure = new CursorSource.NotOwnerException("events", "");
         get();
         source.failure = null;
         get();
@@ -356,17 +359,17 @@ class SharedCursorTest {
         }
 
         @Override
-        public CompletionStage<SharedCursor.ReadResult> read(
-                int asOf, CursorPosition place, int entriesMax, int bytesMax) {
+        public CompletionStage<ReadBatch> read(
+                int asOf, CursorPosition place, EntryCollector collector) {
             if (failure != null) {
                 return CompletableFuture.failedFuture(failure);
             }
             int from = (int) place.offset();
             List<Buffer> entries =
-                    IntStream.range(from, Math.min(size, from + entriesMax))
+                    IntStream.range(from, Math.min(size, from + collector.entriesMax()))
                             .mapToObj(i -> Buffer.buffer("e" + i))
                             .toList();
-            return reading.thenApply(done -> new SharedCursor.ReadResult(place, entries));
+            return reading.thenApply(done -> ReadBatches.consecutive(place, entries));
         }
     }
 }

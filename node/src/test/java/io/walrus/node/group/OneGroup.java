@@ -20,10 +20,10 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.coordinator.CoordinatorRuntime;
-import io.walrus.node.cursor.SharedCursor.ReadResult;
-import io.walrus.node.cursor.TopicEntries;
-import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.read.ReadBatches;
+import io.walrus.node.read.TopicOffsets;
+import io.walrus.node.read.TopicReads;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -411,9 +411,9 @@ final class OneGroup implements Groups.Node {
                 return CompletableFuture.failedStage(readFailure);
             }
             TopicMetadata known = topic(topic.name());
-            CursorPosition from = TopicEntries.skipSealedEnds(known, place);
+            CursorPosition from = TopicReads.skipSealedEnds(known, place);
             if (known.segment(from.segment()).orElseThrow().isGivenUp()) {
-                return CompletableFuture.failedStage(new RefusedException(ErrorCode.GONE, "lost"));
+                return CompletableFuture.completedStage(ReadBatches.lost(from));
             }
             List<Buffer> all = segment(known, from.segment());
             var found = new ArrayList<Buffer>();
@@ -437,7 +437,7 @@ final class OneGroup implements Groups.Node {
             }
             bytesRead += bytes;
             readCount++;
-            return CompletableFuture.completedStage(new ReadResult(from, found));
+            return CompletableFuture.completedStage(ReadBatches.consecutive(from, found));
         };
     }
 

@@ -14,6 +14,8 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.read.EntryCollector;
+import io.walrus.node.read.EntryForm;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.ReplicaStore;
@@ -134,7 +136,7 @@ final class ReplicaRequestsTest {
         have("a", "b", "c");
         assertThat(copy(2)).isInstanceOf(Reply.Ok.class);
         assertThat(copy(4)).isInstanceOf(Reply.Err.class);
-        assertThat(open.store().readableCount(segment)).isEqualTo(3);
+        assertThat(open.store().reads().readableCount(segment)).isEqualTo(3);
     }
 
     @Test
@@ -219,20 +221,28 @@ final class ReplicaRequestsTest {
     @Test
     void entriesBehindTheAgreedCountAreNotRead() {
         have("a", "b", "c");
-        open.store().agreedCount(any -> OptionalLong.of(2));
-        var read = open.store().read(segment, 1, 10, 100).toCompletableFuture();
+        open.store().reads().agreedCount(any -> OptionalLong.of(2));
+        var read =
+                open.store()
+                        .reads()
+                        .read(segment, 1, EntryCollector.of(EntryForm.PAYLOAD, 10, 100))
+                        .toCompletableFuture();
         finishNewestFirst();
-        assertThat(read.join()).hasSize(1);
+        assertThat(read.join().count()).isEqualTo(1);
     }
 
     @Test
     void copyShorterThanTheAgreedCountIsDamaged() {
         have("a", "b");
-        open.store().agreedCount(any -> OptionalLong.of(3));
+        open.store().reads().agreedCount(any -> OptionalLong.of(3));
         var damaged = new ArrayList<StoredSegment>();
         open.store().whenDamaged(damaged::add);
 
-        var read = open.store().read(segment, 2, 10, 100).toCompletableFuture();
+        var read =
+                open.store()
+                        .reads()
+                        .read(segment, 2, EntryCollector.of(EntryForm.PAYLOAD, 10, 100))
+                        .toCompletableFuture();
         finishNewestFirst();
 
         assertThatThrownBy(read::join).hasMessageContaining("expected 3 entries");

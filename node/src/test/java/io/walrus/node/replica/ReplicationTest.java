@@ -60,7 +60,7 @@ final class ReplicationTest {
             replication.open(segment, known, DurableQuorum.of(1, List.of(1, 2, 3), 2));
             replication.stop();
             assertThat(move(replication, segment)).isCompletedExceptionally();
-            assertThat(open.store().cursor(segment.topic()).toCompletableFuture())
+            assertThat(open.store().cursors().position(segment.topic()).toCompletableFuture())
                     .isCompletedWithValue(CursorPosition.START);
         }
     }

@@ -64,9 +64,16 @@ class IdleSegmentsTest implements Rollover.Cursors {
                         () -> live,
                         new Stalls(new ManualScheduler()));
         var reconciler = new SegmentReconciler(SELF, store, rollover, replicas, System::nanoTime);
-        store.onDemand(
-                new SegmentOpener(
-                        SELF, metadata, store, rollover, replicas, reconciler, topic -> false));
+        store.writers()
+                .onDemand(
+                        new SegmentOpener(
+                                SELF,
+                                metadata,
+                                store,
+                                rollover,
+                                replicas,
+                                reconciler,
+                                topic -> false));
     }
 
     @AfterEach
@@ -104,8 +111,8 @@ class IdleSegmentsTest implements Rollover.Cursors {
 
         assertThat(rollover.start(second)).isCompleted();
 
-        assertThat(store.isTopicEnd(second, known(second).epoch())).isTrue();
-        assertThat(store.ensureWritable(second)).isCompleted();
+        assertThat(store.writers().isTopicEnd(second, known(second).epoch())).isTrue();
+        assertThat(store.writers().ensureWritable(second)).isCompleted();
         open.append(second, "entry");
     }
 
@@ -121,7 +128,7 @@ class IdleSegmentsTest implements Rollover.Cursors {
                         Optional.of(new MetadataCommand.Placement(1, List.of(1, 3)))));
         assertThat(known(second).replicas()).containsExactly(1, 3);
 
-        assertThat(store.ensureWritable(second)).isCompletedExceptionally();
+        assertThat(store.writers().ensureWritable(second)).isCompletedExceptionally();
 
         assertThat(known(second).isUnused()).isTrue();
         assertThat(known(second).replicas()).containsExactlyInAnyOrder(1, 2);
@@ -132,11 +139,11 @@ class IdleSegmentsTest implements Rollover.Cursors {
         StoredSegment second = unused("a");
         metadata.way(FakeMetadata.Way.REQUEST_LOST);
 
-        assertThat(store.ensureWritable(second)).isCompletedExceptionally();
-        assertThat(store.isWritable(second)).isFalse();
+        assertThat(store.writers().ensureWritable(second)).isCompletedExceptionally();
+        assertThat(store.writers().isWritable(second)).isFalse();
 
         metadata.way(FakeMetadata.Way.GOOD);
-        assertThat(store.ensureWritable(second)).isCompleted();
+        assertThat(store.writers().ensureWritable(second)).isCompleted();
         assertThat(known(second).isUnused()).isFalse();
     }
 
@@ -145,9 +152,9 @@ class IdleSegmentsTest implements Rollover.Cursors {
         StoredSegment second = unused("a");
         metadata.applyUnseen(takeOver(second, 2));
 
-        assertThat(store.ensureWritable(second)).isCompletedExceptionally();
+        assertThat(store.writers().ensureWritable(second)).isCompletedExceptionally();
 
-        assertThat(store.isWritable(second)).isFalse();
+        assertThat(store.writers().isWritable(second)).isFalse();
     }
 
     @Test
@@ -156,9 +163,9 @@ class IdleSegmentsTest implements Rollover.Cursors {
         metadata.way(FakeMetadata.Way.REQUEST_LOST);
         assertThat(rollover.start(first)).isCompletedExceptionally();
 
-        assertThat(store.ensureWritable(first)).isCompletedExceptionally();
+        assertThat(store.writers().ensureWritable(first)).isCompletedExceptionally();
 
-        assertThat(store.isTopicEnd(first, known(first).epoch())).isFalse();
+        assertThat(store.writers().isTopicEnd(first, known(first).epoch())).isFalse();
         assertThat(isFrozen).isTrue();
     }
 
@@ -168,8 +175,10 @@ class IdleSegmentsTest implements Rollover.Cursors {
         var position = new CursorPosition(2, 0);
         whenFreezing =
                 segment ->
-                        store.ensureWritable(segment)
-                                .thenCompose(opened -> store.moveCursor(segment.topic(), position));
+                        store.writers()
+                                .ensureWritable(segment)
+                                .thenCompose(
+                                        opened -> store.cursors().move(segment.topic(), position));
 
         rollover.start(second).toCompletableFuture().join();
 

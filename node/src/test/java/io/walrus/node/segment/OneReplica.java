@@ -36,6 +36,6 @@ record OneReplica(SegmentStore store) implements Replicas {
 
     @Override
     public CompletionStage<CursorPosition> cursor(StoredTopic topic, int segment) {
-        return store.cursor(topic);
+        return store.cursors().position(topic);
     }
 }

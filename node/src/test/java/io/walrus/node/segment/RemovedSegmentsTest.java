@@ -67,6 +67,7 @@ class RemovedSegmentsTest {
         for (int number = 1; number <= FIRST_LEFT; number++) {
             TopicMetadata topic = metadata.view().topic("logs").orElseThrow();
             open.store()
+                    .writers()
                     .openSegment(
                             StoredSegment.of(topic, number),
                             topic.epoch(),
@@ -76,7 +77,7 @@ class RemovedSegmentsTest {
         }
         TopicMetadata topic = metadata.view().topic("logs").orElseThrow();
         StoredSegment last = StoredSegment.of(topic, FIRST_LEFT + 1);
-        open.store().openSegment(last, topic.epoch(), DurableQuorum.of(1, List.of(1), 1));
+        open.store().writers().openSegment(last, topic.epoch(), DurableQuorum.of(1, List.of(1), 1));
         open.append(last, "entry");
         assertThat(numbers()).containsExactly(1, 2, 3, 4);
     }

@@ -247,6 +247,7 @@ class RolloverTest {
             TopicMetadata topic = metadata.view().topic("events").orElseThrow();
             StoredSegment segment = StoredSegment.of(topic, 1);
             open.store()
+                    .writers()
                     .openSegment(
                             segment,
                             topic.lastSegment().epoch(),
@@ -259,6 +260,7 @@ class RolloverTest {
                 entries.add(ByteBuffer.wrap(("entry " + i).getBytes(UTF_8)));
             }
             open.store()
+                    .writers()
                     .append(
                             segment,
                             AppendRequest.of(entries),
@@ -268,7 +270,8 @@ class RolloverTest {
             assertThat(done.get(30, TimeUnit.SECONDS))
                     .isEqualTo(new AppendOutcome.Appended(FIRST, 0, ENTRIES));
             open.store()
-                    .moveCursor(StoredTopic.of(topic), CURSOR)
+                    .cursors()
+                    .move(StoredTopic.of(topic), CURSOR)
                     .toCompletableFuture()
                     .get(30, TimeUnit.SECONDS);
         }
@@ -287,8 +290,9 @@ class RolloverTest {
             }
             assertThat(done.isDone()).isEqualTo(last == Step.ALL_DONE);
             StoredSegment segment = StoredSegment.find(metadata.view(), FIRST).orElseThrow();
-            assertThat(open.store().isStopped(segment)).isTrue();
-            assertThat(open.store().isWritable(segment)).isEqualTo(last == Step.WRITER_STOPPED);
+            assertThat(open.store().writers().isStopped(segment)).isTrue();
+            assertThat(open.store().writers().isWritable(segment))
+                    .isEqualTo(last == Step.WRITER_STOPPED);
         }
 
         void rollOver() throws Exception {

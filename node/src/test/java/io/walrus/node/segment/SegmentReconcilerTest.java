@@ -56,6 +56,7 @@ class SegmentReconcilerTest {
         reconciler =
                 new SegmentReconciler(SELF, open.store(), rollover, replicas, System::nanoTime);
         open.store()
+                .writers()
                 .onDemand(
                         new SegmentOpener(
                                 SELF,
@@ -92,9 +93,9 @@ class SegmentReconcilerTest {
 
         assertThat(told("a")).isFalse();
 
-        assertThat(open.store().isWritable(firstOf("a"))).isFalse();
+        assertThat(open.store().writers().isWritable(firstOf("a"))).isFalse();
         assertThat(open.store().topics()).isEmpty();
-        assertThat(open.store().openCounts().getCount()).isEqualTo(1);
+        assertThat(open.store().writers().openCounts().getCount()).isEqualTo(1);
     }
 
     @Test
@@ -121,7 +122,7 @@ class SegmentReconcilerTest {
     }
 
     private void write(String topic) {
-        open.store().ensureWritable(firstOf(topic)).toCompletableFuture().join();
+        open.store().writers().ensureWritable(firstOf(topic)).toCompletableFuture().join();
         open.append(firstOf(topic), "entry");
     }
 

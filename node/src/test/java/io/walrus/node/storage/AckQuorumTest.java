@@ -35,15 +35,15 @@ class AckQuorumTest {
         store.open(Runnable::run, Wal::open);
         try {
             DurableQuorum quorum = DurableQuorum.of(1, List.of(1, 2), 2);
-            store.openSegment(SEGMENT, 1, quorum).toCompletableFuture().join();
+            store.writers().openSegment(SEGMENT, 1, quorum).toCompletableFuture().join();
             append(store, "a");
             append(store, "b");
             await().until(() -> store.stats().entriesAppended() == 2);
             assertThat(told).isEmpty();
-            assertThat(store.readableCount(SEGMENT)).isZero();
+            assertThat(store.reads().readableCount(SEGMENT)).isZero();
             quorum.durable(2, 1);
             await().until(() -> told.size() == 1);
-            assertThat(store.readableCount(SEGMENT)).isEqualTo(1);
+            assertThat(store.reads().readableCount(SEGMENT)).isEqualTo(1);
             quorum.durable(2, 2);
             await().until(() -> told.size() == 2);
             assertThat(told)
@@ -56,7 +56,8 @@ class AckQuorumTest {
     }
 
     private void append(SegmentStore store, String payload) {
-        store.append(
+        store.writers()
+                .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.wrap(payload.getBytes(UTF_8)))),
                         new AppendPipeline(),

@@ -36,7 +36,8 @@ class AppendPipelineTest {
                         new SystemScheduler("test-timer"));
         store.open(Runnable::run, Wal::open);
         try {
-            store.openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
+            store.writers()
+                    .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
                     .toCompletableFuture()
                     .join();
             var pipeline = new AppendPipeline();
@@ -53,7 +54,8 @@ class AppendPipelineTest {
     private static AppendOutcome append(
             SegmentStore store, String payload, AppendPipeline pipeline) {
         var outcome = new CompletableFuture<AppendOutcome>();
-        store.append(
+        store.writers()
+                .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.wrap(payload.getBytes(UTF_8)))),
                         pipeline,

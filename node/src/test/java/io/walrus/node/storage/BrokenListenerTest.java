@@ -50,8 +50,9 @@ class BrokenListenerTest {
                         },
                         new SystemScheduler("test-timer"));
         store.open(task -> run(task), Wal::open);
-        store.whenAcked(topic -> fail());
-        store.openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
+        store.writers().whenAcked(topic -> fail());
+        store.writers()
+                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
                 .toCompletableFuture()
                 .join();
     }
@@ -106,7 +107,7 @@ class BrokenListenerTest {
 
     /** The store can be closed after that; before, it would wait for ever. */
     private void assertSealedAt(long count) {
-        assertThat(store.seal(SEGMENT)).succeedsWithin(PATIENCE).isEqualTo(count);
+        assertThat(store.writers().seal(SEGMENT)).succeedsWithin(PATIENCE).isEqualTo(count);
         store.close();
     }
 
@@ -138,7 +139,8 @@ class BrokenListenerTest {
     }
 
     private void append(String payload, Consumer<AppendOutcome> whenDone) {
-        store.append(
+        store.writers()
+                .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.wrap(payload.getBytes(UTF_8)))),
                         new AppendPipeline(),

@@ -89,7 +89,7 @@ class CursorLogTest {
 
     @Test
     void readingACursorThatNeverMovedNeedsNoWorker() {
-        assertThat(new CursorLogs(wal, work::add).read(TOPIC, CursorLog::place))
+        assertThat(new CursorLogs(wal, work::add).position(TOPIC))
                 .isCompletedWithValue(CursorPosition.START);
         assertThat(wal.topics()).isEmpty();
     }
@@ -116,7 +116,7 @@ class CursorLogTest {
         wal = Wal.open(WalOptions.in(crashed));
         assertThat(wal.exists(STREAM)).isFalse();
         var logs = new CursorLogs(wal, Runnable::run);
-        logs.stored().toCompletableFuture().join().forEach(logs::check);
+        logs.stored().toCompletableFuture().join().forEach(logs::position);
         assertThat(logs.damaged()).containsExactly(TOPIC);
         assertThat(new DamageRecord(wal).segments()).isEmpty();
 

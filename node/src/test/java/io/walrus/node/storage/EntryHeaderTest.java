@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.node.read.EntryCollector;
+import io.walrus.node.read.EntryForm;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
@@ -11,6 +16,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Instant;
+import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,33 +44,33 @@ class EntryHeaderTest {
         assertThat(EntryHeader.markOf(0, golden)).isEqualTo(first.plus(4));
         assertThat(EntryHeader.markOf(0, golden.duplicate().order(ByteOrder.LITTLE_ENDIAN)))
                 .isEqualTo(first.plus(4));
-        assertThat(collect(PayloadCollector::plain, 0, 0, golden)).isEqualTo(VALUE);
-        assertThat(
-                        StoredRecord.decode(
-                                collect(
-                                        PayloadCollector.records(OptionalLong.of(10)),
-                                        2,
-                                        99,
-                                        golden)))
+        assertThat(collect(EntryForm.PAYLOAD, 0, 0, golden)).isEqualTo(VALUE);
+        assertThat(StoredRecord.decode(collect(EntryForm.RECORD, 2, 99, golden)))
                 .isEqualTo(new StoredRecord(99, 12, isRecord ? RECORD : TopicRecord.of(VALUE)));
     }
 
     @Test
     void anUnknownKindIsReportedInsteadOfReturned() {
         assertThatThrownBy(
-                        () ->
-                                collect(
-                                        PayloadCollector::plain,
-                                        8,
-                                        0,
-                                        ByteBuffer.wrap(new byte[] {4, 1})))
+                        () -> collect(EntryForm.PAYLOAD, 8, 0, ByteBuffer.wrap(new byte[] {4, 1})))
                 .hasMessageContaining("at offset 8, found kind 4");
     }
 
-    private static Buffer collect(
-            PayloadCollector.Form form, long offset, long millis, ByteBuffer stored) {
-        var collector = new PayloadCollector(1, 1, form);
-        collector.visit(offset, millis, stored);
-        return collector.payloads().get(0);
+    private static Buffer collect(EntryForm form, long offset, long millis, ByteBuffer stored) {
+        var collector = EntryCollector.of(form, 1, 1);
+        collector.startSegment(
+                new SegmentMetadata(
+                        1,
+                        OptionalLong.of(10),
+                        SegmentState.OPEN,
+                        1,
+                        1,
+                        "store",
+                        1,
+                        List.of(1),
+                        OptionalLong.empty()));
+        collector.offer(offset, millis, stored);
+        var result = new ReadResult(new CursorPosition(1, offset + 1), ReadResult.Stop.LIMIT, 1);
+        return collector.finish(CursorPosition.START, result).entries().get(0);
     }
 }

@@ -50,7 +50,8 @@ final class GradualSyncTest {
                         observer,
                         new SystemScheduler("test-timer"));
         store.open(workers, Wal::open);
-        store.openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
+        store.writers()
+                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
                 .toCompletableFuture()
                 .join();
 
@@ -64,7 +65,8 @@ final class GradualSyncTest {
 
     private static void append(SegmentStore store) {
         var outcome = new CompletableFuture<AppendOutcome>();
-        store.append(
+        store.writers()
+                .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.allocate(ENTRY_BYTES))),
                         new AppendPipeline(),

@@ -62,7 +62,7 @@ final class LateLeaseTest {
                         new SystemScheduler("test-timer"));
         store.open(workers, Wal::open);
         quorum = DurableQuorum.of(1, List.of(1, 2), 2);
-        store.openSegment(SEGMENT, 1, quorum).toCompletableFuture().join();
+        store.writers().openSegment(SEGMENT, 1, quorum).toCompletableFuture().join();
     }
 
     @AfterEach
@@ -97,7 +97,8 @@ final class LateLeaseTest {
 
     private CompletableFuture<AppendOutcome> writtenWhileTheLeaseEnds() {
         var outcome = new CompletableFuture<AppendOutcome>();
-        store.append(
+        store.writers()
+                .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.allocate(10))),
                         new AppendPipeline(),

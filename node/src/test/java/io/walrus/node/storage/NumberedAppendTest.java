@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.walrus.metadata.CursorPosition;
+import io.walrus.node.read.EntryCollector;
+import io.walrus.node.read.EntryForm;
 import io.walrus.node.storage.AppendOutcome.Appended;
 import io.walrus.node.storage.AppendOutcome.NotHere;
 import io.walrus.node.task.SystemScheduler;
@@ -123,7 +126,7 @@ class NumberedAppendTest {
         openSegment();
         append(ProducerSequence.NONE, "x");
         append(SEVENTH, "a", "b");
-        store.seal(SEGMENT).toCompletableFuture().join();
+        store.writers().seal(SEGMENT).toCompletableFuture().join();
         store.close();
         open();
         assertThat(find(SEVENTH.plus(1))).isEqualTo(OptionalLong.of(2));
@@ -137,7 +140,7 @@ class NumberedAppendTest {
         openSegment();
         append(ProducerSequence.NONE, "x");
         append(SEVENTH, "a", "b");
-        store.seal(SEGMENT).toCompletableFuture().join();
+        store.writers().seal(SEGMENT).toCompletableFuture().join();
         held = new ArrayDeque<>();
         assertThat(find(SEVENTH.plus(1))).isEqualTo(OptionalLong.of(2));
         assertThat(find(SEVENTH.plus(2))).isEmpty();
@@ -161,7 +164,8 @@ class NumberedAppendTest {
     }
 
     private void openSegment() {
-        store.openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
+        store.writers()
+                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
                 .toCompletableFuture()
                 .join();
     }
@@ -182,7 +186,8 @@ class NumberedAppendTest {
                 Arrays.stream(payloads)
                         .map(payload -> ByteBuffer.wrap(payload.getBytes(UTF_8)))
                         .toList();
-        store.append(
+        store.writers()
+                .append(
                         SEGMENT,
                         new AppendRequest(bytes, false, false, 0, mark),
                         new AppendPipeline(),
@@ -192,15 +197,13 @@ class NumberedAppendTest {
     }
 
     private OptionalLong find(ProducerSequence mark) {
-        return store.find(SEGMENT, mark).toCompletableFuture().join();
+        return store.reads().find(SEGMENT, mark).toCompletableFuture().join();
     }
 
     private List<String> read(int bytesMax) {
-        return store
-                .read(SEGMENT, 0, 100, bytesMax == 0 ? 1 << 20 : bytesMax)
-                .toCompletableFuture()
-                .join()
-                .stream()
+        var sink = EntryCollector.of(EntryForm.PAYLOAD, 100, bytesMax == 0 ? 1 << 20 : bytesMax);
+        ReadResult result = store.reads().read(SEGMENT, 0, sink).toCompletableFuture().join();
+        return sink.finish(CursorPosition.START, result).entries().stream()
                 .map(entry -> entry.toString(UTF_8))
                 .toList();
     }

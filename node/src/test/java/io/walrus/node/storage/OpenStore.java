@@ -46,7 +46,8 @@ public final class OpenStore implements AutoCloseable {
     /** Appends an entry to a segment that this store may write, and waits until it is there. */
     public void append(StoredSegment segment, String payload) {
         var outcome = new CompletableFuture<AppendOutcome>();
-        store.append(
+        store.writers()
+                .append(
                         segment,
                         AppendRequest.of(List.of(ByteBuffer.wrap(payload.getBytes(UTF_8)))),
                         new AppendPipeline(),

@@ -37,7 +37,11 @@ final class ReplicaWriterTest {
         wal = Wal.open(WalOptions.in(dir).fsync(FsyncPolicy.none()));
         replicas =
                 new ReplicaStore(
-                        wal, Runnable::run, new CursorLogs(wal, Runnable::run), segment -> {});
+                        wal,
+                        SegmentLog.of(wal),
+                        Runnable::run,
+                        new CursorLogs(wal, Runnable::run),
+                        segment -> {});
     }
 
     @AfterEach
@@ -105,7 +109,9 @@ final class ReplicaWriterTest {
                 };
         try (Wal durable = Wal.open(WalOptions.in(other).fsync(FsyncPolicy.each()))) {
             var cursors = new CursorLogs(durable, workers);
-            var store = new ReplicaStore(durable, workers, cursors, segment -> {});
+            var store =
+                    new ReplicaStore(
+                            durable, SegmentLog.of(durable), workers, cursors, segment -> {});
             for (int offset = 1; offset <= 20; offset++) {
                 get(store.moveCursor(SEGMENT, new CursorPosition(1, offset)));
             }

@@ -3,6 +3,9 @@ package io.walrus.node.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.node.read.EntryCollector;
+import io.walrus.node.read.EntryForm;
 import io.walrus.node.storage.AppendOutcome.Appended;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -44,7 +47,8 @@ final class WriteOnCallersThreadTest {
                 };
         opened = OpenStore.in(dir, workers);
         store = opened.store();
-        store.openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
+        store.writers()
+                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
                 .toCompletableFuture()
                 .join();
     }
@@ -87,16 +91,15 @@ final class WriteOnCallersThreadTest {
         for (int i = 0; i < ENTRIES; i++) {
             opened.append(SEGMENT, "entry " + i);
         }
-        store.seal(SEGMENT).toCompletableFuture().join();
+        store.writers().seal(SEGMENT).toCompletableFuture().join();
         workerTasks = 0;
         for (int i = 0; i < ENTRIES; i++) {
-            assertThat(store.read(SEGMENT, i, 1, 1).toCompletableFuture().join())
-                    .containsExactly(Buffer.buffer("entry " + i));
+            assertThat(readOne(i)).containsExactly(Buffer.buffer("entry " + i));
         }
         assertThat(workerTasks).isLessThan(ENTRIES / 2);
 
         workerTasks = 0;
-        assertThat(store.read(SEGMENT, ENTRIES, 1, 1).toCompletableFuture().join()).isEmpty();
+        assertThat(readOne(ENTRIES)).isEmpty();
         assertThat(workerTasks).isZero();
     }
 
@@ -108,11 +111,18 @@ final class WriteOnCallersThreadTest {
     }
 
     private void append(int bytes, List<AppendOutcome> outcomes) {
-        store.append(
+        store.writers()
+                .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.allocate(bytes))),
                         new AppendPipeline(),
                         outcomes::add)
                 .run();
+    }
+
+    private List<Buffer> readOne(long offset) {
+        var sink = EntryCollector.of(EntryForm.PAYLOAD, 1, 1);
+        ReadResult result = store.reads().read(SEGMENT, offset, sink).toCompletableFuture().join();
+        return sink.finish(new CursorPosition(1, offset), result).entries();
     }
 }

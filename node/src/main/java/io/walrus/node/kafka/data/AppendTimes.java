@@ -4,9 +4,8 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.kafka.api.KafkaServices;
-import io.walrus.node.storage.RecordSink;
+import io.walrus.node.read.FirstAppendTime;
 import io.walrus.node.storage.StoredTopic;
-import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -18,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>The read reserves no memory for replies, so stalled consumers cannot delay a producer.
  */
-final class AppendTimes implements RecordSink {
+final class AppendTimes {
 
     private static final long PATIENCE_MILLIS = 2_000;
     private static final long RETRY_MILLIS = 20;
@@ -28,7 +27,7 @@ final class AppendTimes implements RecordSink {
     private final StoredTopic topic;
     private final CursorPosition place;
     private final long startNanos;
-    private volatile long foundMillis = -1;
+    private final FirstAppendTime first = new FirstAppendTime();
 
     private AppendTimes(KafkaServices services, StoredTopic topic, CursorPosition place) {
         this.services = services;
@@ -51,31 +50,22 @@ final class AppendTimes implements RecordSink {
 
     private void read() {
         Optional<TopicMetadata> known = topic.knownIn(services.metadata().view());
-        if (known.isEmpty() || place.segment() < known.get().firstSegment().number()) {
+        if (known.isEmpty() || place.compareTo(known.get().beginning()) < 0) {
             time.complete(services.scheduler().currentTimeMillis());
             return;
         }
-        // The read also fails if this node does not know the segment yet.
+
         var unused =
                 CompletableFuture.completedStage(known.get())
                         .thenCompose(
-                                partition ->
-                                        services.plane()
-                                                .recordReads()
-                                                .readInto(partition, place, 1, this))
+                                partition -> services.plane().reads().read(partition, place, first))
                         .whenComplete((done, failure) -> completeOrRetry());
-    }
-
-    @Override
-    public boolean offer(long appendedMillis, ByteBuffer bytes, int start, boolean isRecord) {
-        foundMillis = appendedMillis;
-        return false;
     }
 
     private void completeOrRetry() {
         long waitedNanos = services.scheduler().nanoTime() - startNanos;
-        if (foundMillis >= 0) {
-            time.complete(foundMillis);
+        if (first.millis().isPresent()) {
+            time.complete(first.millis().getAsLong());
         } else if (TimeUnit.NANOSECONDS.toMillis(waitedNanos) < PATIENCE_MILLIS) {
             services.scheduler().schedule(RETRY_MILLIS, this::read);
         } else {

@@ -1,13 +1,10 @@
 package io.walrus.node.kafka.data;
 
-import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
-import io.walrus.node.cursor.TopicOffsets;
-import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaServices;
-import io.walrus.node.routing.RecordReads;
+import io.walrus.node.read.TopicOffsets;
+import io.walrus.node.read.TopicReads;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
@@ -36,14 +33,14 @@ final class FetchReads {
 
     private record Ahead(CompletableFuture<FetchedRecords> records, Reservation memory) {}
 
-    private final RecordReads reads;
+    private final TopicReads reads;
     private final MemoryBudget budget;
     private final Scheduler scheduler;
     private final FetchBuffers buffers;
     private final Map<Start, Ahead> prepared = new ConcurrentHashMap<>();
 
     FetchReads(KafkaServices services) {
-        this.reads = services.plane().recordReads();
+        this.reads = services.plane().reads();
         this.budget = services.memory().budget(NodeMemory.Use.READ_AHEAD);
         this.scheduler = services.scheduler();
         this.buffers =
@@ -107,27 +104,21 @@ final class FetchReads {
      * Reads segment by segment. A given-up one is a gap in the offsets, but a missing one fails.
      */
     CompletionStage<Void> fill(Range range, FetchedRecords records) {
-        for (long next = records.nextOffset(); next < range.end() && !records.isFull(); ) {
-            CursorPosition place = TopicOffsets.placeOf(range.partition(), next).orElseThrow();
-            SegmentMetadata segment = range.partition().segment(place.segment()).orElseThrow();
-            if (segment.isGivenUp()) {
-                next += segment.count().orElseThrow() - place.offset();
-                continue;
-            }
-            long from = next;
-            records.startBatch(
-                    from,
-                    Brokers.leaderEpoch(segment),
-                    TopicSettings.usesAppendTime(range.partition().settings()));
-            return reads.readInto(
-                            range.partition(), place, range.bytesMax() - records.bytes(), records)
-                    .thenCompose(
-                            done ->
-                                    records.nextOffset() > from
-                                            ? fill(range, records)
-                                            : CompletableFuture.completedStage(null));
+        long from = records.nextOffset();
+        if (from >= range.end() || records.isFull()) {
+            return CompletableFuture.completedStage(null);
         }
-        return CompletableFuture.completedStage(null);
+        TopicMetadata partition = range.partition();
+        records.useAppendTime(TopicSettings.usesAppendTime(partition.settings()));
+        return reads.read(partition, TopicOffsets.placeOf(partition, from).orElseThrow(), records)
+                .thenCompose(
+                        result -> {
+                            TopicOffsets.offsetOf(partition, result.next())
+                                    .ifPresent(records::skipTo);
+                            return records.nextOffset() > from
+                                    ? fill(range, records)
+                                    : CompletableFuture.completedStage(null);
+                        });
     }
 
     private CompletionStage<FetchedRecords> release(Ahead ahead) {

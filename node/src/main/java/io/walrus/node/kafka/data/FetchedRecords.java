@@ -1,5 +1,8 @@
 package io.walrus.node.kafka.data;
 
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.kafka.api.Brokers;
+import io.walrus.node.storage.EntryHeader;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
@@ -13,6 +16,9 @@ import org.apache.kafka.common.utils.ByteUtils;
 /**
  * Assembles the entries of one partition into uncompressed Kafka record batches, straight from the
  * log. Used by one thread at a time.
+ *
+ * <p>A consumer continues after the last offset of a batch, even if that has no record. Holes after
+ * the last record are therefore skipped by extending its batch, or with a batch without records.
  */
 final class FetchedRecords implements RecordSink {
 
@@ -20,6 +26,7 @@ final class FetchedRecords implements RecordSink {
 
     private final FetchBuffers buffers;
     private ByteBuffer out = NONE;
+    private final long fetchOffset;
     private long nextOffset;
     private long endOffset;
     private int bytesMax;
@@ -27,9 +34,11 @@ final class FetchedRecords implements RecordSink {
     private int oversizedBytes;
     private boolean isFull;
 
+    private long segmentOffset;
     private int epoch;
     private boolean usesAppendTime;
     private TimestampType batchType = TimestampType.CREATE_TIME;
+    private long batchOffset;
     private int batchStart;
     private int batchCount;
     private long baseTimestamp;
@@ -42,6 +51,7 @@ final class FetchedRecords implements RecordSink {
 
     FetchedRecords(FetchBuffers buffers, long fetchOffset) {
         this.buffers = buffers;
+        this.fetchOffset = fetchOffset;
         nextOffset = fetchOffset;
     }
 
@@ -58,16 +68,37 @@ final class FetchedRecords implements RecordSink {
         this.firstBytesMax = firstBytesMax;
     }
 
-    /**
-     * Starts a batch for the entries of one segment, from the given topic offset on.
-     *
-     * @param isLogAppendTime whether that is the type of a record without a producer's timestamp
-     */
-    void startBatch(long topicOffset, int leaderEpoch, boolean isLogAppendTime) {
-        endBatch();
+    /** Sets whether a record without a producer's timestamp has the type {@code LogAppendTime}. */
+    void useAppendTime(boolean isLogAppendTime) {
         usesAppendTime = isLogAppendTime;
-        nextOffset = topicOffset;
+    }
+
+    @Override
+    public void startSegment(SegmentMetadata segment) {
+        startBatch(segment.baseOffset().orElseThrow(), Brokers.leaderEpoch(segment));
+    }
+
+    /**
+     * Starts a batch for the entries of one segment. A batch must not reach into the next one, or a
+     * consumer would find its position beyond the end of the batch's epoch.
+     */
+    void startBatch(long baseOffset, int leaderEpoch) {
+        endBatch();
+        segmentOffset = baseOffset;
         epoch = leaderEpoch;
+    }
+
+    /** Passes the holes before a topic offset. */
+    void skipTo(long topicOffset) {
+        if (topicOffset - batchOffset > Integer.MAX_VALUE) {
+            endBatch();
+        }
+        nextOffset = Math.max(nextOffset, Math.min(topicOffset, endOffset));
+    }
+
+    @Override
+    public int bytesWanted() {
+        return bytesMax - bytes();
     }
 
     long nextOffset() {
@@ -96,8 +127,30 @@ final class FetchedRecords implements RecordSink {
     }
 
     MemoryRecords build() {
+        if (bytes() == 0 && nextOffset > fetchOffset) {
+            return holes();
+        }
         endBatch();
         return MemoryRecords.readableRecords(out.slice(0, out.position()));
+    }
+
+    /** Unless this is a control batch, librdkafka doubles its fetch size, and eventually fails. */
+    private MemoryRecords holes() {
+        var header = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+        DefaultRecordBatch.writeEmptyHeader(
+                header,
+                RecordBatch.CURRENT_MAGIC_VALUE,
+                RecordBatch.NO_PRODUCER_ID,
+                RecordBatch.NO_PRODUCER_EPOCH,
+                RecordBatch.NO_SEQUENCE,
+                nextOffset - 1,
+                nextOffset - 1,
+                epoch,
+                TimestampType.CREATE_TIME,
+                RecordBatch.NO_TIMESTAMP,
+                false,
+                true);
+        return MemoryRecords.readableRecords(header.flip());
     }
 
     /** Gives up the memory, after which the result of {@link #build} must not be read. */
@@ -107,7 +160,14 @@ final class FetchedRecords implements RecordSink {
     }
 
     @Override
-    public boolean offer(long appendedMillis, ByteBuffer bytes, int start, boolean isRecord) {
+    public boolean offer(long offset, long appendedMillis, ByteBuffer bytes) {
+        long topicOffset = segmentOffset + offset;
+        if (topicOffset >= endOffset) {
+            return false;
+        }
+        skipTo(topicOffset);
+        int start = EntryHeader.bodyStart(offset, bytes);
+        boolean isRecord = EntryHeader.isRecord(bytes);
         entry = bytes;
         at = start;
         int flags = isRecord ? bytes.get(at++) : 0;
@@ -139,10 +199,11 @@ final class FetchedRecords implements RecordSink {
         int valueLength = (flags & RecordFormat.NULL_VALUE) == 0 ? bytes.limit() - valueAt : -1;
 
         long timestampDelta = timestamp - (batchCount == 0 ? baseOf(timestamp) : baseTimestamp);
+        int offsetDelta = batchCount == 0 ? 0 : (int) (topicOffset - batchOffset);
         int bodyBytes =
                 1
                         + ByteUtils.sizeOfVarlong(timestampDelta)
-                        + ByteUtils.sizeOfVarint(batchCount)
+                        + ByteUtils.sizeOfVarint(offsetDelta)
                         + sizeOf(keyLength)
                         + sizeOf(valueLength)
                         + ByteUtils.sizeOfVarint(headerCount)
@@ -153,7 +214,7 @@ final class FetchedRecords implements RecordSink {
         ByteUtils.writeVarint(bodyBytes, out);
         out.put((byte) 0);
         ByteUtils.writeVarlong(timestampDelta, out);
-        ByteUtils.writeVarint(batchCount, out);
+        ByteUtils.writeVarint(offsetDelta, out);
         put(keyAt, keyLength);
         put(valueAt, valueLength);
         ByteUtils.writeVarint(headerCount, out);
@@ -185,9 +246,7 @@ final class FetchedRecords implements RecordSink {
 
     private boolean makeRoom(int recordBytes, long timestamp) {
         int needed = recordBytes + (batchCount == 0 ? DefaultRecordBatch.RECORD_BATCH_OVERHEAD : 0);
-        if (nextOffset >= endOffset) {
-            return false;
-        }
+
         boolean isFirst = firstBytesMax > 0 && out.position() == 0;
         if (isFirst && needed > firstBytesMax) {
             oversizedBytes = needed;
@@ -211,6 +270,7 @@ final class FetchedRecords implements RecordSink {
             buffers.giveBack(full);
         }
         if (batchCount == 0) {
+            batchOffset = nextOffset;
             batchStart = out.position();
             out.position(batchStart + DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
             baseTimestamp = baseOf(timestamp);
@@ -226,8 +286,8 @@ final class FetchedRecords implements RecordSink {
         int size = out.position() - batchStart;
         DefaultRecordBatch.writeHeader(
                 out.slice(batchStart, size),
-                nextOffset - batchCount,
-                batchCount - 1,
+                batchOffset,
+                (int) (nextOffset - 1 - batchOffset),
                 size,
                 RecordBatch.CURRENT_MAGIC_VALUE,
                 CompressionType.NONE,

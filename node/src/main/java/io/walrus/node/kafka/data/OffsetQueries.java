@@ -2,10 +2,10 @@ package io.walrus.node.kafka.data;
 
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.read.TopicOffsets;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;

@@ -5,9 +5,9 @@ import io.vertx.core.Promise;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -108,7 +108,7 @@ final class PartitionReads {
             return askLeader(partition, needsCurrent);
         }
         return services.plane()
-                .recordReads()
+                .reads()
                 .endHere(partition)
                 .thenApply(end -> new Extent(partition, TopicOffsets.startOf(partition), end))
                 .exceptionallyCompose(rollsOver -> askLeader(partition, needsCurrent));

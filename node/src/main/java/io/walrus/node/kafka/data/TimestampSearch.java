@@ -6,10 +6,12 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
-import io.walrus.node.cursor.TopicOffsets;
 import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.read.TopicOffsets;
+import io.walrus.node.storage.EntryHeader;
+import io.walrus.node.storage.ReadResult;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
@@ -19,7 +21,6 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.Errors;
@@ -138,6 +139,10 @@ final class TimestampSearch {
         private final long wantedMillis;
         private final KafkaRequest request;
         private long next;
+
+        /** The segment that is being read. */
+        private SegmentMetadata current;
+
         private long readBytes;
 
         /**
@@ -161,6 +166,7 @@ final class TimestampSearch {
 
             this.partition = partition;
             this.next = from;
+            this.current = partition.firstSegment();
             this.end = end;
             this.wantedMillis = wantedMillis;
             this.request = request;
@@ -195,7 +201,7 @@ final class TimestampSearch {
                 if (segment.state() != SegmentState.SEALED
                         || latest >= wantedMillis
                         || isTrimmedPeak) {
-                    read(place, segment);
+                    read(place);
                     return;
                 }
                 notePeak(latest);
@@ -211,50 +217,66 @@ final class TimestampSearch {
             }
         }
 
-        private void read(CursorPosition place, SegmentMetadata segment) {
+        private void read(CursorPosition place) {
             long from = next;
             readBytes = 0;
-            if (place.offset() == 0) {
-                latestMillis = -1;
-                isFromStart = true;
-            }
-            services.plane()
-                    .recordReads()
-                    .readInto(partition, place, READ_BYTES, this)
-                    .thenRun(() -> afterRead(segment, place.offset() + next - from, next > from))
-                    .exceptionally(
-                            failure -> {
-                                result.completeExceptionally(failure);
-                                return null;
-                            });
+            var unused =
+                    services.plane()
+                            .reads()
+                            .read(partition, place, this)
+                            .thenAccept(ended -> afterRead(from, ended))
+                            .exceptionally(
+                                    failure -> {
+                                        result.completeExceptionally(failure);
+                                        return null;
+                                    });
         }
 
-        private void afterRead(SegmentMetadata segment, long offsetInSegment, boolean hasAdvanced) {
+        private void afterRead(long from, ReadResult ended) {
             if (latestMillis >= wantedMillis) {
                 result.complete(
-                        Optional.of(new Found(next, latestMillis, Brokers.leaderEpoch(segment))));
+                        Optional.of(new Found(next, latestMillis, Brokers.leaderEpoch(current))));
                 return;
             }
-            if (!hasAdvanced) {
+            next = TopicOffsets.offsetOf(partition, ended.next()).orElse(from);
+            if (next <= from) {
                 throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
             }
-            if (isFromStart && segment.count().equals(OptionalLong.of(offsetInSegment))) {
-                remember(StoredSegment.of(partition, segment.number()), latestMillis);
+            if (isFromStart && ended.stop() == ReadResult.Stop.END_OF_SEGMENT) {
+                remember(StoredSegment.of(partition, current.number()), latestMillis);
             }
             request.eventLoop().execute(this::step);
         }
 
         @Override
-        public boolean offer(long appendedMillis, ByteBuffer bytes, int start, boolean isRecord) {
-            long millis = isRecord ? timestampOf(bytes, start, appendedMillis) : appendedMillis;
-            latestMillis = Math.max(latestMillis, millis);
-            notePeak(millis);
-            if (latestMillis >= wantedMillis) {
+        public void startSegment(SegmentMetadata segment) {
+            current = segment;
+            if (next <= segment.baseOffset().orElseThrow()) {
+                latestMillis = -1;
+                isFromStart = true;
+            }
+        }
+
+        @Override
+        public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
+            if (readBytes >= READ_BYTES) {
                 return false;
             }
-            next++;
-            readBytes += bytes.limit() - start + Long.BYTES;
-            return readBytes < READ_BYTES;
+            int start = EntryHeader.bodyStart(offset, stored);
+            long millis =
+                    EntryHeader.isRecord(stored)
+                            ? timestampOf(stored, start, appendedMillis)
+                            : appendedMillis;
+            next = current.baseOffset().orElseThrow() + offset;
+            latestMillis = Math.max(latestMillis, millis);
+            notePeak(millis);
+            readBytes += stored.limit() - start + Long.BYTES;
+            return latestMillis < wantedMillis;
+        }
+
+        @Override
+        public int bytesWanted() {
+            return READ_BYTES;
         }
     }
 }

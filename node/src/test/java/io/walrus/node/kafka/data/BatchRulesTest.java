@@ -166,11 +166,12 @@ final class BatchRulesTest {
                         .get(0);
         var fetched = new FetchedRecords(new FetchBuffers(0), 0);
         fetched.limit(1_000, 0, 4);
-        fetched.startBatch(0, 1, true);
+        fetched.useAppendTime(true);
+        fetched.startBatch(0, 1);
 
-        fetched.offer(10, created, created.position(), true);
+        fetched.offer(0, 10, Batches.stored(created));
         for (long millis : List.of(10L, 10L, 11L)) {
-            fetched.offer(millis, appended, appended.position(), true);
+            fetched.offer(fetched.nextOffset(), millis, Batches.stored(appended));
         }
 
         assertThat(fetched.build().records())

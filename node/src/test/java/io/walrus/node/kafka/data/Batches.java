@@ -1,6 +1,7 @@
 package io.walrus.node.kafka.data;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.storage.EntryHeader;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
@@ -65,21 +66,24 @@ final class Batches {
         return MemoryRecords.readableRecords(bytes.clear());
     }
 
-    /** The log shows its entries in little-endian buffers. */
     static MemoryRecords fetch(ProducedBatch batch, int bytesMax) {
         var fetched = new FetchedRecords(new FetchBuffers(FetchBuffers.POOLED_BYTES), 40);
         fetched.limit(bytesMax, Long.MAX_VALUE, Long.MAX_VALUE / 1_000_000);
-        fetched.startBatch(40, 3, false);
+        fetched.startBatch(40, 3);
+        long offset = 0;
         for (ByteBuffer record : batch.records()) {
-            if (!fetched.offer(
-                    APPENDED_MILLIS,
-                    record.asReadOnlyBuffer().order(ByteOrder.LITTLE_ENDIAN),
-                    record.position(),
-                    true)) {
+            if (!fetched.offer(offset++, APPENDED_MILLIS, stored(record))) {
                 break;
             }
         }
         return fetched.build();
+    }
+
+    /** The log shows its entries after their headers, in little-endian buffers. */
+    static ByteBuffer stored(ByteBuffer record) {
+        return EntryHeader.inFrontOf(Buffer.buffer().setBytes(0, record.slice()), 0, true)
+                .asReadOnlyBuffer()
+                .order(ByteOrder.LITTLE_ENDIAN);
     }
 
     static List<SimpleRecord> recordsOf(MemoryRecords records) {

@@ -36,7 +36,7 @@ class FetchBuffersTest {
     void recordsGiveTheirBufferBackOnce() {
         var records = new FetchedRecords(buffers, 0);
         records.limit(LARGE, 0, 1_000);
-        records.offer(0, ByteBuffer.allocate(1_000), 0, false);
+        records.offer(0, 0, ByteBuffer.allocate(1_000));
         assertThat(records.build().buffer().isDirect()).isTrue();
 
         records.release();

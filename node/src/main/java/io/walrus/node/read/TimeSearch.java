@@ -1,11 +1,10 @@
-package io.walrus.node.routing;
+package io.walrus.node.read;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -35,8 +34,8 @@ final class TimeSearch {
         this.asked = asked;
     }
 
-    /** Completes with a {@link Reply.Place}; fails as a question of {@code asked} does. */
-    static CompletionStage<Reply> find(
+    /** Fails as a question of {@code asked} does. */
+    static CompletionStage<CursorPosition> find(
             ClusterMetadata view, TopicMetadata topic, long epochMillis, Asked asked) {
         SegmentMetadata last = topic.lastSegment();
         CursorPosition start = topic.beginning();
@@ -55,8 +54,7 @@ final class TimeSearch {
                         .toList();
         return new TimeSearch(topic.name(), held, untrimmed)
                 .between(0, held.size() - 1)
-                .thenApply(found -> orMissing(view, topic, epochMillis, found))
-                .thenApply(place -> new Reply.Place(place.segment(), place.offset()));
+                .thenApply(found -> orMissing(view, topic, epochMillis, found));
     }
 
     /** Goes back over the missing segments that come directly before the position. */

@@ -1,16 +1,18 @@
 package io.walrus.node.cursor;
 
-import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.Loss;
-import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.read.EntryCollector;
+import io.walrus.node.read.ReadBatch;
+import io.walrus.node.read.ReadErrors;
+import io.walrus.node.read.TopicReads;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -18,22 +20,19 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The entries of one topic in order across its segments, and the stored position of its shared
- * cursor.
+ * Gives a topic's shared cursor its entries and its stored position while this node owns it.
  *
  * <p>The leader of the open segment owns the cursor while it holds the lease. While the count of an
  * earlier segment is unknown, the position that its leader stored is unknown too, so no entries are
  * given out, unless the metadata shows that the cursor was moved past that segment.
  */
-public final class TopicEntries implements SharedCursor.Source {
+final class CursorSource implements SharedCursor.Source {
 
-    /** Reads a segment's entries, here or at the node that holds them. */
-    interface Segments {
-        CompletionStage<List<Buffer>> read(
-                SegmentId segment, long offset, int entriesMax, int bytesMax);
-
-        /** The error if a segment is lost together with the latest position of the cursor. */
-        Optional<Reply.Err> lostWithItsCursor(TopicMetadata topic);
+    /** See {@link TopicReads#collect}. */
+    @FunctionalInterface
+    interface Entries {
+        CompletionStage<ReadBatch> collect(
+                TopicMetadata topic, CursorPosition place, EntryCollector collector);
     }
 
     /** The position that this node stores. */
@@ -44,34 +43,34 @@ public final class TopicEntries implements SharedCursor.Source {
         CompletionStage<Void> move(int term, CursorPosition place);
     }
 
-    private final String topic;
-    private final Supplier<Optional<TopicMetadata>> view;
+    private final StoredTopic topic;
+    private final Supplier<ClusterMetadata> view;
     private final BooleanSupplier ownsCursor;
-    private final Segments reader;
+    private final Entries entries;
     private final CursorStore store;
 
-    TopicEntries(
-            String topic,
-            Supplier<Optional<TopicMetadata>> view,
+    CursorSource(
+            StoredTopic topic,
+            Supplier<ClusterMetadata> view,
             BooleanSupplier ownsCursor,
-            Segments reader,
+            Entries entries,
             CursorStore store) {
         this.topic = topic;
         this.view = view;
         this.ownsCursor = ownsCursor;
-        this.reader = reader;
+        this.entries = entries;
         this.store = store;
     }
 
     /** The number of the open segment that this node leads. */
     @Override
     public int term() {
-        return view.get().map(this::termIn).orElse(NONE);
+        return known().map(this::termIn).orElse(NONE);
     }
 
     @Override
     public long epoch() {
-        Optional<TopicMetadata> known = view.get();
+        Optional<TopicMetadata> known = known();
         return known.isPresent() ? known.get().lastSegment().epoch() : 0;
     }
 
@@ -89,7 +88,7 @@ public final class TopicEntries implements SharedCursor.Source {
      */
     @Override
     public CompletionStage<CursorPosition> cursor(int term) {
-        Optional<TopicMetadata> known = view.get();
+        Optional<TopicMetadata> known = known();
         Optional<RuntimeException> refusal = refusal(term, known);
         if (refusal.isPresent()) {
             return CompletableFuture.failedFuture(refusal.get());
@@ -100,7 +99,7 @@ public final class TopicEntries implements SharedCursor.Source {
     }
 
     private Optional<RuntimeException> refusal(int term, Optional<TopicMetadata> known) {
-        Optional<Reply.Err> lost = known.flatMap(reader::lostWithItsCursor);
+        Optional<Reply.Err> lost = known.flatMap(this::lostWithItsCursor);
         if (lost.isPresent()) {
             return Optional.of(new RefusedException(lost.get()));
         }
@@ -108,7 +107,15 @@ public final class TopicEntries implements SharedCursor.Source {
         return now == term && now != NONE
                 ? Optional.empty()
                 : Optional.of(
-                        new NotOwnerException(topic, known.map(TopicEntries::missed).orElse("")));
+                        new NotOwnerException(
+                                topic.name(), known.map(CursorSource::missed).orElse("")));
+    }
+
+    /** A lost segment without a count also held the position of the cursor. */
+    private Optional<Reply.Err> lostWithItsCursor(TopicMetadata known) {
+        return firstUncounted(known)
+                .filter(segment -> segment.isLost(view.get()))
+                .map(segment -> ReadErrors.lost(topic.segment(segment.number()).id(), segment));
     }
 
     /** The node that must return before entries can be given out. */
@@ -131,91 +138,53 @@ public final class TopicEntries implements SharedCursor.Source {
     public CompletionStage<Void> moveCursor(int term, CursorPosition place) {
         return term != NONE && term() == term
                 ? store.move(term, place)
-                : CompletableFuture.failedFuture(new NotOwnerException(topic, ""));
+                : CompletableFuture.failedFuture(new NotOwnerException(topic.name(), ""));
     }
 
     @Override
-    public CompletionStage<SharedCursor.ReadResult> read(
-            int term, CursorPosition place, int entriesMax, int bytesMax) {
-        Optional<RuntimeException> refusal = refusal(term, view.get());
+    public CompletionStage<ReadBatch> read(
+            int term, CursorPosition place, EntryCollector collector) {
+        Optional<TopicMetadata> known = known();
+        Optional<RuntimeException> refusal = refusal(term, known);
         return refusal.isPresent()
                 ? CompletableFuture.failedFuture(refusal.get())
-                : readAt(place, entriesMax, bytesMax).thenCompose(found -> ifOwned(term, found));
+                : entries.collect(known.orElseThrow(), place, collector)
+                        .thenCompose(
+                                found ->
+                                        ifOwned(
+                                                term,
+                                                TopicReads.unlessLost(known.orElseThrow(), found)));
     }
 
     /**
      * An empty read is valid only if this node still owns the cursor: another node may have
      * appended while this process was suspended.
      */
-    private CompletionStage<SharedCursor.ReadResult> ifOwned(
-            int term, SharedCursor.ReadResult found) {
+    private CompletionStage<ReadBatch> ifOwned(int term, ReadBatch found) {
         return !found.entries().isEmpty() || term() == term
                 ? CompletableFuture.completedFuture(found)
-                : CompletableFuture.failedFuture(new NotOwnerException(topic, ""));
+                : CompletableFuture.failedFuture(new NotOwnerException(topic.name(), ""));
     }
 
     @Override
     public long removedBetween(CursorPosition from, CursorPosition next) {
-        return view.get().map(known -> known.missedBetween(from, next)).orElse(0L);
+        return known().map(known -> known.missedBetween(from, next)).orElse(0L);
     }
 
-    /** Reads independently of the cursor, on any node. Fails with GONE at a lost segment. */
-    public CompletionStage<SharedCursor.ReadResult> readAt(
-            CursorPosition place, int entriesMax, int bytesMax) {
-        CursorPosition from = view.get().map(known -> startOfRead(known, place)).orElse(place);
-        return reader.read(
-                        new SegmentId(topic, from.segment()), from.offset(), entriesMax, bytesMax)
-                .thenApply(entries -> new SharedCursor.ReadResult(from, entries));
+    private Optional<TopicMetadata> known() {
+        return topic.knownIn(view.get());
     }
 
     /** The first segment that ended without recording the position of the cursor. */
     static Optional<SegmentMetadata> firstUncounted(TopicMetadata known) {
         int from = known.cursor().segment();
         for (SegmentMetadata segment : known.segments()) {
-            if ((segment.state() == SegmentState.SEALING || isGivenUpUnsealed(segment))
+            if ((segment.state() == SegmentState.SEALING || TopicReads.isGivenUpUnsealed(segment))
                     && segment.number() >= from) {
                 return Optional.of(segment);
             }
         }
         return Optional.empty();
-    }
-
-    /** Such a segment counts as empty, but it had entries whose loss GET and READ must report. */
-    static boolean isGivenUpUnsealed(SegmentMetadata segment) {
-        return segment.loss() == Loss.GIVEN_UP && segment.isSealedEmpty();
-    }
-
-    /** Like {@link #skipSealedEnds}, but stops at a segment that was given up before its seal. */
-    private static CursorPosition startOfRead(TopicMetadata known, CursorPosition place) {
-        CursorPosition next = skipSealedEnds(known, place);
-        int first = Math.max(place.segment(), known.beginning().segment());
-        for (int number = first; number < next.segment(); number++) {
-            if (known.segment(number).filter(TopicEntries::isGivenUpUnsealed).isPresent()) {
-                return new CursorPosition(number, 0);
-            }
-        }
-        return next;
-    }
-
-    /**
-     * The end of a sealed segment is the start of the next one; removed, trimmed and {@linkplain
-     * Loss#SKIPPED skipped} entries are passed over.
-     */
-    public static CursorPosition skipSealedEnds(TopicMetadata known, CursorPosition place) {
-        CursorPosition at = place.compareTo(known.beginning()) < 0 ? known.beginning() : place;
-        while (isSealedEnd(known, at)) {
-            at = new CursorPosition(at.segment() + 1, 0);
-        }
-        return at;
-    }
-
-    private static boolean isSealedEnd(TopicMetadata known, CursorPosition at) {
-        Optional<SegmentMetadata> segment = known.segment(at.segment());
-        return segment.isPresent()
-                && segment.get().count().isPresent()
-                && (at.offset() >= segment.get().count().getAsLong()
-                        || segment.get().loss() == Loss.SKIPPED)
-                && known.segment(at.segment() + 1).isPresent();
     }
 
     /** This node does not own the cursor now; the request may be retried. */

@@ -10,8 +10,12 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.read.EntryCollector;
+import io.walrus.node.read.EntryForm;
+import io.walrus.node.read.ReadBatch;
+import io.walrus.node.read.ReadBatches;
 import io.walrus.node.segment.FakeMetadata;
-import io.walrus.protocol.Reply;
+import io.walrus.node.storage.StoredTopic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Who may move the shared cursor, and from where on, while segments change hands. */
-class TopicEntriesTest {
+class CursorSourceTest {
 
     private static final CursorPosition AT_FAILOVER = new CursorPosition(1, 2);
     private static final CursorPosition TOLD_LATE = new CursorPosition(1, 5);
@@ -31,13 +35,7 @@ class TopicEntriesTest {
     private final FakeStore store = new FakeStore();
     private final FakeSegments segments = new FakeSegments();
     private boolean ownsCursor = true;
-    private final TopicEntries entries =
-            new TopicEntries(
-                    "events",
-                    () -> metadata.view().topic("events"),
-                    () -> ownsCursor,
-                    segments,
-                    store);
+    private CursorSource entries;
 
     @BeforeEach
     void nodeTwoGetsTheTopicFromNodeOneWhichIsAway() {
@@ -52,6 +50,13 @@ class TopicEntriesTest {
         metadata.apply(
                 new MetadataCommand.BeginSeal(
                         first(), segment().epoch(), Optional.of(Placement.single(2))));
+        entries =
+                new CursorSource(
+                        StoredTopic.of(metadata.view().topic("events").orElseThrow()),
+                        metadata::view,
+                        () -> ownsCursor,
+                        segments,
+                        store);
     }
 
     private static SegmentId first() {
@@ -112,7 +117,9 @@ class TopicEntriesTest {
     @Test
     void requestsOfAnOldTermAreRefused() {
         nodeOneComesBackAndTellsItsCount();
-        assertThat(entries.read(1, TOLD_LATE, 1, 1).toCompletableFuture())
+        assertThat(
+                        entries.read(1, TOLD_LATE, EntryCollector.of(EntryForm.PAYLOAD, 1, 1))
+                                .toCompletableFuture())
                 .isCompletedExceptionally();
         assertThat(entries.moveCursor(1, TOLD_LATE).toCompletableFuture())
                 .isCompletedExceptionally();
@@ -123,12 +130,18 @@ class TopicEntriesTest {
     void whoLostTheCursorWhileItReadDoesNotSayThatThereIsNothing() {
         nodeOneComesBackAndTellsItsCount();
         segments.found = new CompletableFuture<>();
-        var read = entries.read(2, TOLD_LATE, 1, 1).toCompletableFuture();
+        var read =
+                entries.read(2, TOLD_LATE, EntryCollector.of(EntryForm.PAYLOAD, 1, 1))
+                        .toCompletableFuture();
         ownsCursor = false;
         segments.found.complete(List.of());
         assertThat(read).failsWithin(Duration.ZERO);
         ownsCursor = true;
-        assertThat(entries.read(2, TOLD_LATE, 1, 1).toCompletableFuture().join().entries())
+        assertThat(
+                        entries.read(2, TOLD_LATE, EntryCollector.of(EntryForm.PAYLOAD, 1, 1))
+                                .toCompletableFuture()
+                                .join()
+                                .entries())
                 .isEmpty();
     }
 
@@ -139,25 +152,21 @@ class TopicEntriesTest {
     }
 
     /** Every place has an entry that says where it is. */
-    private static final class FakeSegments implements TopicEntries.Segments {
+    private static final class FakeSegments implements CursorSource.Entries {
         private CompletableFuture<List<Buffer>> found;
 
         @Override
-        public CompletionStage<List<Buffer>> read(
-                SegmentId segment, long offset, int entriesMax, int bytesMax) {
-            return found != null
-                    ? found
-                    : CompletableFuture.completedFuture(
-                            List.of(Buffer.buffer(segment.number() + ":" + offset)));
-        }
-
-        @Override
-        public Optional<Reply.Err> lostWithItsCursor(TopicMetadata topic) {
-            return Optional.empty();
+        public CompletionStage<ReadBatch> collect(
+                TopicMetadata topic, CursorPosition place, EntryCollector collector) {
+            return (found != null
+                            ? found
+                            : CompletableFuture.completedFuture(
+                                    List.of(Buffer.buffer(place.toString()))))
+                    .thenApply(entries -> ReadBatches.consecutive(place, entries));
         }
     }
 
-    private static final class FakeStore implements TopicEntries.CursorStore {
+    private static final class FakeStore implements CursorSource.CursorStore {
         private CompletableFuture<CursorPosition> place =
                 CompletableFuture.completedFuture(AT_FAILOVER);
         private final List<CursorPosition> moved = new ArrayList<>();

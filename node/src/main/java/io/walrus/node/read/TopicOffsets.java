@@ -1,4 +1,4 @@
-package io.walrus.node.cursor;
+package io.walrus.node.read;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
@@ -32,6 +32,12 @@ public final class TopicOffsets {
                 : topic.segment(number)
                         .map(SegmentMetadata::baseOffset)
                         .orElse(OptionalLong.empty());
+    }
+
+    /** The topic offset of a place; empty if it is not known in this view. */
+    public static OptionalLong offsetOf(TopicMetadata topic, CursorPosition place) {
+        OptionalLong base = baseOf(topic, place.segment());
+        return base.isPresent() ? OptionalLong.of(base.getAsLong() + place.offset()) : base;
     }
 
     /** The topic offset of the oldest entry that can be read. */
@@ -94,7 +100,7 @@ public final class TopicOffsets {
                         .filter(segment -> segment.isMissing(view))
                         .map(
                                 segment ->
-                                        SegmentReader.lost(
+                                        ReadErrors.lost(
                                                         new SegmentId(
                                                                 topic.name(), segment.number()),
                                                         segment)

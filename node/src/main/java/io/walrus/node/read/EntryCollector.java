@@ -1,0 +1,132 @@
+package io.walrus.node.read;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.storage.EntryHeader;
+import io.walrus.node.storage.ReadResult;
+import io.walrus.node.storage.ReadResult.Stop;
+import io.walrus.node.storage.RecordSink;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.StoredRecord;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** Copies the entries of one read into a {@link ReadBatch}: the first, and as many more as fit. */
+public final class EntryCollector implements RecordSink {
+
+    private static final int INITIAL_CAPACITY = 16;
+
+    private final EntryForm form;
+    private final int entriesMax;
+    private final int bytesMax;
+    private final boolean stopsAtHole;
+    private final List<Buffer> entries = new ArrayList<>();
+    private long[] offsets;
+    private long bytes;
+    private long baseOffset = StoredRecord.NO_OFFSET;
+
+    private EntryCollector(EntryForm form, int entriesMax, int bytesMax, boolean stopsAtHole) {
+        this.form = form;
+        this.entriesMax = Math.min(entriesMax, Command.BATCH_ENTRIES_MAX);
+        this.bytesMax = bytesMax;
+        this.stopsAtHole = stopsAtHole;
+        this.offsets = new long[Math.min(entriesMax, INITIAL_CAPACITY)];
+    }
+
+    /**
+     * Returns a collector that continues across holes.
+     *
+     * @param entriesMax at least 1
+     * @param bytesMax of the payloads or encoded records alone
+     */
+    public static EntryCollector of(EntryForm form, int entriesMax, int bytesMax) {
+        return new EntryCollector(form, entriesMax, bytesMax, false);
+    }
+
+    /**
+     * Returns a collector for a reply without offsets. Its entries are consecutive, and end
+     * directly before {@link ReadBatch#next}, from which the client counts back.
+     */
+    public static EntryCollector consecutive(EntryForm form, int entriesMax, int bytesMax) {
+        return new EntryCollector(form, entriesMax, bytesMax, true);
+    }
+
+    @Override
+    public void startSegment(SegmentMetadata segment) {
+        baseOffset = segment.baseOffset().orElse(StoredRecord.NO_OFFSET);
+    }
+
+    @Override
+    public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
+        int body = EntryHeader.bodyStart(offset, stored);
+        int count = entries.size();
+        bytes += stored.limit() - body;
+        if (count > 0 && (bytes > bytesMax || (stopsAtHole && offset > offsets[count - 1] + 1))) {
+            return false;
+        }
+        Buffer entry = copy(offset, appendedMillis, stored, body);
+        if (count == offsets.length) {
+            offsets = Arrays.copyOf(offsets, Math.min(entriesMax, 4 * count));
+        }
+        offsets[count] = offset;
+        entries.add(entry);
+        return true;
+    }
+
+    @Override
+    public int entriesMax() {
+        return entriesMax;
+    }
+
+    @Override
+    public int bytesWanted() {
+        // A request has no limit of entries, but its reply has the first one whatever its size.
+        return entriesMax == 1 ? 1 : bytesMax;
+    }
+
+    @Override
+    public boolean needsOnlyPayloads() {
+        return form == EntryForm.PAYLOAD;
+    }
+
+    /** Returns the entries of the read that began at that place and had that result. */
+    public ReadBatch finish(CursorPosition from, ReadResult result) {
+        CursorPosition next = result.next();
+        if (stopsAtHole && !entries.isEmpty()) {
+            next = new CursorPosition(next.segment(), offsets[entries.size() - 1] + 1);
+        }
+        return new ReadBatch(
+                from,
+                entries,
+                offsets,
+                next,
+                next.equals(result.next()) ? result.stop() : Stop.LIMIT);
+    }
+
+    private Buffer copy(long offset, long appendedMillis, ByteBuffer stored, int body) {
+        boolean isWhole = form == EntryForm.RECORD || form == EntryForm.PLACED;
+        int start = isWhole ? body : EntryHeader.payloadStart(stored, body);
+        int length = stored.limit() - start;
+        Buffer entry =
+                switch (form) {
+                    case PAYLOAD -> Buffer.buffer(length);
+                    case TIMED -> Buffer.buffer(Long.BYTES + length).appendLong(appendedMillis);
+                    case RECORD -> Buffer.buffer(StoredRecord.PREFIX_BYTES + 1 + length);
+                    case PLACED ->
+                            Buffer.buffer(Long.BYTES + StoredRecord.PREFIX_BYTES + 1 + length)
+                                    .appendLong(offset);
+                };
+        if (isWhole) {
+            entry.appendLong(appendedMillis)
+                    .appendLong(baseOffset < 0 ? StoredRecord.NO_OFFSET : baseOffset + offset);
+            if (!EntryHeader.isRecord(stored)) {
+                // A plain entry is a record without flags.
+                entry.appendByte((byte) 0);
+            }
+        }
+        return entry.setBytes(entry.length(), stored.slice(start, length));
+    }
+}
