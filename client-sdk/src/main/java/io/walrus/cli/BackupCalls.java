@@ -97,7 +97,7 @@ final class BackupCalls implements AutoCloseable {
     }
 
     JsonObject json(Command command) {
-        return StateTable.parse((Reply.Json) call(command));
+        return ServerConnection.json((Reply.Json) call(command));
     }
 
     /** Returns the name and id of every partition, in the order of their ids. */

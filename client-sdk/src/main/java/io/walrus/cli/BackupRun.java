@@ -236,7 +236,7 @@ final class BackupRun {
             }
             return;
         }
-        var part = new Part(StateTable.parse(json), new TreeMap<>());
+        var part = new Part(ServerConnection.json(json), new TreeMap<>());
         for (Segment segment : part.segments()) {
             List<BackupBlock> blocks = copied == null ? List.of() : copied.blocksOf(segment);
             if (!segment.isLost()) {

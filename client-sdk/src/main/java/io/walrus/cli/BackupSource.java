@@ -67,7 +67,9 @@ final class BackupSource {
             if (!(reply instanceof Reply.Err err)) {
                 return Optional.of(
                         block.hash()
-                                .equals(StateTable.parse((Reply.Json) reply).getString("sha256")));
+                                .equals(
+                                        ServerConnection.json((Reply.Json) reply)
+                                                .getString("sha256")));
             } else if (err.code() != ErrorCode.NO_COMMAND) {
                 return Optional.empty();
             }

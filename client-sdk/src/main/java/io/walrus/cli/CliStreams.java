@@ -27,8 +27,8 @@ import java.util.Map;
  * @param historyFile the file in which the prompt saves its history
  * @param defaultAddress the servers that a command without {@code --addr} connects to, or empty for
  *     those of a profile or 127.0.0.1:8080
- * @param environment the environment variables, which supply the other {@link ConnectionSetting}s
- *     and locate the home directory; without them, commands use no profile
+ * @param environment the environment variables, which supply the other connection settings and
+ *     locate the home directory; without them, commands use no profile
  */
 public record CliStreams(
         InputStream in,
@@ -142,7 +142,7 @@ public record CliStreams(
     }
 
     private static String addressIn(Map<String, String> environment) {
-        return environment.getOrDefault(ConnectionSetting.ADDR.variable(), "").strip();
+        return environment.getOrDefault("WALRUS_ADDR", "").strip();
     }
 
     private static Charset charsetOfArguments() {

@@ -95,7 +95,7 @@ final class ClusterAcceptLossCommand implements Runnable {
     }
 
     private static JsonObject ask(ServerConnection connection, LossCommand request) {
-        return StateTable.parse((Reply.Json) connection.call(request));
+        return ServerConnection.json((Reply.Json) connection.call(request));
     }
 
     private void confirm(WalrusCommand root, int count) {

@@ -42,7 +42,7 @@ final class ClusterCommand implements Runnable {
         root.writeLine(
                 format == OutputFormat.JSON
                         ? metrics.text()
-                        : table.apply(ClusterView.of(StateTable.parse(metrics))));
+                        : table.apply(ClusterView.of(ServerConnection.json(metrics))));
     }
 
     static Reply.Json metrics(ServerConnection connection) {

@@ -36,7 +36,8 @@ record ClusterHealth(
 
     /** Asks all nodes at once, by the addresses that the connected one knows. */
     static ClusterHealth ask(ServerConnection connection) {
-        ClusterView cluster = ClusterView.of(StateTable.parse(ClusterCommand.metrics(connection)));
+        ClusterView cluster =
+                ClusterView.of(ServerConnection.json(ClusterCommand.metrics(connection)));
         List<NodeAnswer> nodes = askNodes(connection, cluster);
         ReplicaView replicas = replicas(cluster, nodes);
         HealthVerdict verdict =

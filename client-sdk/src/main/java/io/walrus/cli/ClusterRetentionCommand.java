@@ -69,7 +69,7 @@ final class ClusterRetentionCommand implements Runnable {
         boolean isAny = false;
         for (String topic : TopicStates.names(connection)) {
             var question = new Command.Excess(topic, Optional.of(rule));
-            JsonObject excess = StateTable.parse((Reply.Json) connection.call(question));
+            JsonObject excess = ServerConnection.json((Reply.Json) connection.call(question));
             if (!excess.getBoolean("has_own_rule", false) && excess.getLong("segments") > 0) {
                 isAny = true;
                 table.row(

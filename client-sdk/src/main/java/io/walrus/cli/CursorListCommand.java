@@ -68,7 +68,8 @@ final class CursorListCommand implements Runnable {
         Map<String, List<JsonObject>> cursors = new LinkedHashMap<>();
         for (String partition : partitions.names()) {
             JsonObject places =
-                    StateTable.parse((Reply.Json) connection.call(new Command.Cursors(partition)));
+                    ServerConnection.json(
+                            (Reply.Json) connection.call(new Command.Cursors(partition)));
             committed.put(partition, places);
             places.fieldNames().forEach(cursor -> cursors.put(cursor, new ArrayList<>()));
         }

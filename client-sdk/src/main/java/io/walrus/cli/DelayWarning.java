@@ -30,7 +30,7 @@ final class DelayWarning {
     static void check(WalrusCommand root, String name, long notBeforeMillis) {
         if (notBeforeMillis != TopicRecord.NO_TIME
                 && root.connection().ask(new Command.State(name)) instanceof Reply.Json state) {
-            new DelayWarning(name, StateTable.parse(state), root::note).check(notBeforeMillis);
+            new DelayWarning(name, ServerConnection.json(state), root::note).check(notBeforeMillis);
         }
     }
 

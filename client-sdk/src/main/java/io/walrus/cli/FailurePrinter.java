@@ -31,7 +31,7 @@ final class FailurePrinter
             Exception failure, CommandLine command, CommandLine.ParseResult parsed) {
         if (failure instanceof CliFailure known) {
             if (known.isReaderGone()) {
-                return readerGone(command.getCommand() instanceof GetCommand);
+                return readerGone(command.getCommandSpec().qualifiedName().equals("walrus get"));
             }
             return print(command, known.getMessage(), known.exitCode());
         }
@@ -92,18 +92,18 @@ final class FailurePrinter
                 .formatted(
                         command.getCommandSpec().qualifiedName().replaceFirst("^walrus ", ""),
                         String.join(" ", words),
-                        instead(command.getCommand(), words));
+                        instead(command.getCommandSpec().qualifiedName(), words));
     }
 
     /** A hint for common causes of superfluous arguments. */
-    private static String instead(Object command, List<String> words) {
+    private static String instead(String command, List<String> words) {
         if (words.get(0).matches("[0-9]{1,2}:[0-9]{2}.*|ago")) {
             return "; put quotes around a time that contains spaces: '2026-03-01 12:30'";
         }
-        if (command instanceof PutCommand) {
+        if (command.equals("walrus put")) {
             return "; put quotes around an entry that contains spaces: put TOPIC 'two words'";
         }
-        return command instanceof NodeDrainCommand || command instanceof NodeLeaveCommand
+        return command.equals("walrus node drain") || command.equals("walrus node leave")
                 ? "; select the node with --addr HOST:PORT"
                 : "";
     }

@@ -31,7 +31,7 @@ record FrameLimit(int bytesMax, int marginBytes, int recordBytesMax) {
     /** Reads the reply to HELLO. */
     static FrameLimit of(Reply hello) {
         JsonObject json =
-                hello instanceof Reply.Json text ? StateTable.parse(text) : new JsonObject();
+                hello instanceof Reply.Json text ? ServerConnection.json(text) : new JsonObject();
         return new FrameLimit(
                 json.getInteger("frame_bytes_max", FrameParser.FRAME_BYTES_MAX),
                 Math.min(FrameParser.MARGIN_BYTES, json.getInteger("frame_margin_bytes", 0)),

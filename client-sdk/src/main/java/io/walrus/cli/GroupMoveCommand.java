@@ -92,7 +92,7 @@ final class GroupMoveCommand implements Runnable {
                 .forEach(
                         (partition, state) -> {
                             JsonObject now =
-                                    StateTable.parse(
+                                    ServerConnection.json(
                                             (Reply.Json)
                                                     connection.call(
                                                             new GroupCommand.State(

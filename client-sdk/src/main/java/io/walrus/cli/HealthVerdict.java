@@ -65,7 +65,7 @@ record HealthVerdict(
         if (!(reply instanceof Reply.Json text)) {
             return Optional.empty();
         }
-        JsonObject json = StateTable.parse(text);
+        JsonObject json = ServerConnection.json(text);
         if (!json.containsKey("verdict")) {
             return Optional.empty();
         }

@@ -29,9 +29,6 @@ import java.util.stream.Stream;
  */
 record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
 
-    /** The topic in which nodes store the commits. TOPICS does not list it. */
-    static final String OFFSETS_TOPIC = "__group.0.kafka-offsets";
-
     /** The refusals that only mean that there are no Kafka groups to show. */
     private static final Set<ErrorCode> NOT_OFFERED =
             Set.of(ErrorCode.NO_COMMAND, ErrorCode.UNSUPPORTED, ErrorCode.FORBIDDEN);
@@ -110,7 +107,7 @@ record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
                                                         String.valueOf(failure.getMessage()))),
                 (name, reply) -> {
                     if (reply instanceof Reply.Json json) {
-                        replies.put(name, StateTable.parse(json));
+                        replies.put(name, ServerConnection.json(json));
                     } else if (reply instanceof Reply.Err err
                             && !NOT_OFFERED.contains(err.code())) {
                         failures.add(err);

@@ -43,10 +43,10 @@ final class Repl {
     private final CommandLine commands;
     private final LiveTopics topics;
 
-    Repl(WalrusCommand root, CliStreams streams) {
+    Repl(WalrusCommand root, CommandLine commands) {
         this.root = root;
-        this.streams = streams;
-        this.commands = WalrusCommandLine.forPrompt(root, streams);
+        this.streams = root.streams();
+        this.commands = commands;
         this.topics = new LiveTopics(root.connection().client());
     }
 

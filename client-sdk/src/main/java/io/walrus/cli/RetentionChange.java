@@ -26,7 +26,7 @@ final class RetentionChange {
     }
 
     JsonObject ask(Command question) {
-        return StateTable.parse((Reply.Json) connection.call(question));
+        return ServerConnection.json((Reply.Json) connection.call(question));
     }
 
     Retention clusterRule() {
@@ -54,7 +54,7 @@ final class RetentionChange {
         // The rule can be set while the topic has no leader to compute its effect.
         Optional<JsonObject> excess =
                 connection.ask(new Command.Excess(topic, own)) instanceof Reply.Json json
-                        ? Optional.of(StateTable.parse(json))
+                        ? Optional.of(ServerConnection.json(json))
                         : Optional.empty();
         if (excess.isEmpty()) {
             confirm(

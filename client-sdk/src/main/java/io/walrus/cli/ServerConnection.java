@@ -4,6 +4,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
 import io.walrus.client.ClientMetrics;
 import io.walrus.client.RetryPolicy;
 import io.walrus.client.WalrusClient;
@@ -119,7 +121,7 @@ final class ServerConnection implements AutoCloseable {
 
     /** The id of the topic that has the name now; 0 if the server does not report it. */
     long topicId(String topic) {
-        return StateTable.parse((Reply.Json) call(new Command.State(topic)))
+        return ServerConnection.json((Reply.Json) call(new Command.State(topic)))
                 .getLong("topic_id", 0L);
     }
 
@@ -135,6 +137,17 @@ final class ServerConnection implements AutoCloseable {
     /** Waits a moment. */
     void pause(long millis) {
         await(timer().pause(millis));
+    }
+
+    /** The JSON object of a reply; anything else is reported as an error of the server. */
+    static JsonObject json(Reply.Json reply) {
+        try {
+            return new JsonObject(reply.text());
+        } catch (DecodeException noObject) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "the server's reply is not a JSON object; use -o json to see it");
+        }
     }
 
     static CliFailure refused(Reply.Err err) {

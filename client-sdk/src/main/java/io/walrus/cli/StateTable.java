@@ -1,6 +1,5 @@
 package io.walrus.cli;
 
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
@@ -34,7 +33,7 @@ final class StateTable {
             root.writeLine(reply.text());
             return;
         }
-        var partitions = new TopicPartitions(topic, parse(reply));
+        var partitions = new TopicPartitions(topic, ServerConnection.json(reply));
         Map<String, JsonObject> states = partitions.states(connection);
         KafkaGroups kafka =
                 isDetailed
@@ -56,17 +55,6 @@ final class StateTable {
         root.writeLine(
                 table(List.copyOf(states.values()))
                         + (kafka.isEmpty() ? "" : "\n\n" + kafka.table()));
-    }
-
-    /** The JSON object of a reply; anything else is reported as an error of the server. */
-    static JsonObject parse(Reply.Json reply) {
-        try {
-            return new JsonObject(reply.text());
-        } catch (DecodeException noObject) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
-                    "the server's reply is not a JSON object; use -o json to see it");
-        }
     }
 
     private static String table(List<JsonObject> partitions) {

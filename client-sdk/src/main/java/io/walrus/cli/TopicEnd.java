@@ -43,7 +43,7 @@ record TopicEnd(Place place, JsonObject state) {
     private static TopicEnd look(ServerConnection connection, String topic) {
         Reply state = connection.call(new Command.State(topic));
         Place place = ServerConnection.await(connection.client().end(topic));
-        return new TopicEnd(place, StateTable.parse((Reply.Json) state));
+        return new TopicEnd(place, ServerConnection.json((Reply.Json) state));
     }
 
     private boolean isOfOneMoment() {

@@ -24,7 +24,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
 /** {@code walrus topic export TOPIC FILE}: a topic as lines of JSON. */
@@ -48,7 +47,6 @@ final class TopicExportCommand implements Runnable {
     private static final String STANDARD_OUTPUT = "-";
     private static final int READ_BYTES_MAX = 1 << 20;
 
-    @ParentCommand private TopicCommand group;
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
@@ -85,18 +83,18 @@ final class TopicExportCommand implements Runnable {
     public void run() {
         String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
         if (!file.equals(STANDARD_OUTPUT)) {
-            file = group.root().file(spec.commandLine(), file).toString();
+            file = root().file(spec.commandLine(), file).toString();
         }
         PlaceParser start =
                 from == null ? null : PlaceParser.parse(spec.commandLine(), "--from", from);
-        ServerConnection connection = group.root().connect(spec.commandLine(), server);
+        ServerConnection connection = root().connect(spec.commandLine(), server);
         TopicPartitions partitions = TopicPartitions.of(connection, name);
         if (start != null) {
             start.checkAppliesTo(partitions);
         }
         try {
             if (file.equals(STANDARD_OUTPUT)) {
-                OutputStream out = group.root().streams().out();
+                OutputStream out = root().streams().out();
                 GZIPOutputStream zipped = isGzip ? new GZIPOutputStream(out) : null;
                 write(
                         connection,
@@ -140,14 +138,13 @@ final class TopicExportCommand implements Runnable {
         }
         List<Range> ranges = ranges(connection, partitions, from, end.lasts());
         if (partitions.isSeveral() && !end.lasts().isEmpty()) {
-            group.root().note("resuming after the last entry of each partition in " + file);
+            root().note("resuming after the last entry of each partition in " + file);
         } else {
             end.lasts()
                     .values()
                     .forEach(
                             last ->
-                                    group.root()
-                                            .note(
+                                    root().note(
                                                     "resuming after entry "
                                                             + last.place()
                                                             + " of "
@@ -155,7 +152,7 @@ final class TopicExportCommand implements Runnable {
         }
         try (ExportFile target = ExportFile.open(Path.of(file), isZipped, end)) {
             if (end.isTorn()) {
-                group.root().note("removed the incomplete end of " + file);
+                root().note("removed the incomplete end of " + file);
             }
             write(connection, ranges, target.out());
         }
@@ -266,21 +263,23 @@ final class TopicExportCommand implements Runnable {
                 }
             }
             if (hasMissed.get()) {
-                group.root()
-                        .note(
+                root().note(
                                 "some entries after %s are missing because %s no longer retains them"
                                         .formatted(
                                                 range.start(),
                                                 ranges.size() == 1 ? "the topic" : range.name()));
             }
         }
-        group.root()
-                .note(
+        root().note(
                         "Exported %s%s."
                                 .formatted(
                                         EntryWriter.counted(count),
                                         hasTimes
                                                 ? ""
                                                 : " without their times, which this server does not report"));
+    }
+
+    private WalrusCommand root() {
+        return WalrusCommand.rootOf(spec);
     }
 }

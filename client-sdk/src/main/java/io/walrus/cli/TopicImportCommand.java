@@ -14,7 +14,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
 /** {@code walrus topic import TOPIC FILE}: appends what {@code topic export} has written. */
@@ -36,7 +35,6 @@ final class TopicImportCommand implements Runnable {
     /** Most file systems allow 255 bytes, and the temporary copy adds {@code .new}. */
     private static final int FILE_NAME_BYTES_MAX = 251;
 
-    @ParentCommand private TopicCommand group;
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
 
@@ -82,14 +80,14 @@ final class TopicImportCommand implements Runnable {
         String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
         boolean isStandardInput = file.equals(STANDARD_INPUT);
         if (!isStandardInput) {
-            file = group.root().file(spec.commandLine(), file).toString();
+            file = root().file(spec.commandLine(), file).toString();
         }
         String source = isStandardInput ? "standard input" : file;
         boolean isKept = !isStandardInput && Files.isRegularFile(Path.of(file));
         Path kept = progress == null && isKept ? defaultProgress(name) : progress;
         try (InputStream in =
                         isStandardInput
-                                ? ImportInput.ofStandardInput(group.root().streams().in(), encoding)
+                                ? ImportInput.ofStandardInput(root().streams().in(), encoding)
                                 : ImportInput.ofFile(Path.of(file), encoding);
                 ServerConnection connection = connect(name)) {
             TopicPartitions partitions = TopicPartitions.of(connection, name);
@@ -100,15 +98,15 @@ final class TopicImportCommand implements Runnable {
                             repartitions || TopicPartitions.numberIn(name) != null,
                             source,
                             kept,
-                            new DelayWarning(name, partitions.state(), group.root()::note),
-                            group.root()::note);
-            var atSignal = new ShutdownHook(() -> group.root().note(run.account()), 0);
+                            new DelayWarning(name, partitions.state(), root()::note),
+                            root()::note);
+            var atSignal = new ShutdownHook(() -> root().note(run.account()), 0);
             try {
                 run.readAll(LineSource.ofEntries(in));
             } finally {
                 atSignal.close();
             }
-            group.root().note(run.account());
+            root().note(run.account());
         } catch (NoSuchFileException missing) {
             throw new CliFailure(ExitCode.USAGE, "no such file: " + missing.getFile());
         } catch (IOException failure) {
@@ -128,9 +126,13 @@ final class TopicImportCommand implements Runnable {
 
     /** Opens a connection that can send the largest entries that the server accepts. */
     private ServerConnection connect(String name) {
-        ServerConnection shared = group.root().connect(spec.commandLine(), server);
+        ServerConnection shared = root().connect(spec.commandLine(), server);
         // A missing topic or server is reported at once.
         shared.call(new Command.State(name));
         return shared.forImport(FrameLimit.of(shared.ask(new Command.Hello())));
+    }
+
+    private WalrusCommand root() {
+        return WalrusCommand.rootOf(spec);
     }
 }

@@ -21,7 +21,7 @@ record TopicPartitions(String name, JsonObject state) {
 
     static TopicPartitions of(ServerConnection connection, String name) {
         return new TopicPartitions(
-                name, StateTable.parse((Reply.Json) connection.call(new Command.State(name))));
+                name, ServerConnection.json((Reply.Json) connection.call(new Command.State(name))));
     }
 
     /** The partition that a name selects; null if it names a whole topic. */

@@ -22,6 +22,9 @@ import java.util.function.Function;
 /** The STATE of many topics, asked for many at once. */
 final class TopicStates {
 
+    /** The topic in which nodes store the commits. TOPICS does not list it. */
+    static final String OFFSETS_TOPIC = "__group.0.kafka-offsets";
+
     private static final int PIPELINED_MAX = 64;
     private static final String OPEN_ENTRIES = "open_segment_entries";
 
@@ -55,7 +58,7 @@ final class TopicStates {
                 name -> connection.client().send(new Command.State(name)),
                 (name, reply) -> {
                     if (reply instanceof Reply.Json json) {
-                        states.put(name, StateTable.parse(json));
+                        states.put(name, ServerConnection.json(json));
                     } else if (reply instanceof Reply.Err err && err.code() != ErrorCode.NO_TOPIC) {
                         throw ServerConnection.refused(err);
                     }
@@ -91,9 +94,8 @@ final class TopicStates {
 
     /** The partitions of the topic that holds Kafka's commits, if it exists and may be seen. */
     static Map<String, JsonObject> hidden(ServerConnection connection) {
-        if (connection.ask(new Command.State(KafkaGroups.OFFSETS_TOPIC))
-                instanceof Reply.Json json) {
-            var partitions = new TopicPartitions(KafkaGroups.OFFSETS_TOPIC, StateTable.parse(json));
+        if (connection.ask(new Command.State(OFFSETS_TOPIC)) instanceof Reply.Json json) {
+            var partitions = new TopicPartitions(OFFSETS_TOPIC, ServerConnection.json(json));
             return partitions.supportsRecords() ? partitions.states(connection) : Map.of();
         }
         return Map.of();

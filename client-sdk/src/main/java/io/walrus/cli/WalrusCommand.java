@@ -7,6 +7,7 @@ import io.walrus.protocol.TopicName;
 import io.walrus.text.PathText;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
+import java.util.function.ToIntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
@@ -41,6 +42,7 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
 
     private final CliStreams streams;
     private final EntryWriter writer;
+    private final ToIntFunction<WalrusCommand> prompt;
     private ServerConnection connection;
 
     /** The flags with which the connection was opened, and the settings that they resolved to. */
@@ -51,7 +53,11 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
     @Mixin private ServerOptions server;
     @Spec private CommandSpec spec;
 
-    WalrusCommand(CliStreams streams) {
+    /**
+     * @param prompt runs the prompt on this root, and returns its exit code
+     */
+    WalrusCommand(CliStreams streams, ToIntFunction<WalrusCommand> prompt) {
+        this.prompt = prompt;
         this.streams = streams;
         this.writer = new EntryWriter(streams);
     }
@@ -66,7 +72,7 @@ final class WalrusCommand implements Callable<Integer>, AutoCloseable {
                                     opened.text(ConnectionSetting.PROFILE),
                                     opened.text(ConnectionSetting.ADDR)));
         }
-        return new Repl(this, streams).run();
+        return prompt.applyAsInt(this);
     }
 
     /** The root above a command, however deep it stands. */

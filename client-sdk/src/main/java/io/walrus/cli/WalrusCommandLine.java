@@ -20,6 +20,26 @@ import picocli.CommandLine;
  */
 public final class WalrusCommandLine {
 
+    /** The commands that need no other command, in the order of the help. */
+    private static final List<String> COMMANDS =
+            List.of(
+                    "register",
+                    "put",
+                    "get",
+                    "tail",
+                    "fetch",
+                    "state",
+                    "metrics",
+                    "topic",
+                    "cursor",
+                    "group",
+                    "cluster",
+                    "backup",
+                    "snapshot",
+                    "restore",
+                    "stat",
+                    "bench");
+
     private WalrusCommandLine() {}
 
     /**
@@ -28,13 +48,17 @@ public final class WalrusCommandLine {
      * its name.
      */
     public static CommandLine create(CliStreams streams, Object... moreSubcommands) {
-        WalrusCommand root = new WalrusCommand(streams);
+        WalrusCommand root = root(streams);
         CommandLine commandLine = plain(root, streams).addSubcommand(new ProfileCommand());
         for (Object subcommand : moreSubcommands) {
             commandLine.addSubcommand(subcommand);
         }
         commandLine.addSubcommand(new HelpCommand());
         return complete(commandLine, root, streams);
+    }
+
+    private static WalrusCommand root(CliStreams streams) {
+        return new WalrusCommand(streams, root -> new Repl(root, forPrompt(root, streams)).run());
     }
 
     private static CommandLine complete(
@@ -90,7 +114,7 @@ public final class WalrusCommandLine {
      * @return the exit code
      */
     public static int runOnly(CliStreams streams, String[] arguments, Object only) {
-        WalrusCommand root = new WalrusCommand(streams);
+        WalrusCommand root = root(streams);
         CommandLine commandLine = new CommandLine(root).addSubcommand(only);
         return complete(commandLine, root, streams).execute(arguments);
     }
@@ -104,7 +128,13 @@ public final class WalrusCommandLine {
                 arguments.length > 2 && List.of("--addr", "--profile").contains(arguments[0])
                         ? 2
                         : 0;
-        return switch (arguments.length > at ? arguments[at] : "") {
+        return arguments.length > at && COMMANDS.contains(arguments[at])
+                ? command(arguments[at])
+                : null;
+    }
+
+    private static Object command(String name) {
+        return switch (name) {
             case "register" -> new RegisterCommand();
             case "put" -> new PutCommand();
             case "get" -> new GetCommand();
@@ -112,7 +142,16 @@ public final class WalrusCommandLine {
             case "fetch" -> new FetchCommand();
             case "state" -> new StateCommand();
             case "metrics" -> new MetricsCommand();
-            default -> null;
+            case "topic" -> topicCommand();
+            case "cursor" -> cursorCommand();
+            case "group" -> groupCommand();
+            case "cluster" -> new ClusterCommand();
+            case "backup" -> new CreateBackupCommand();
+            case "snapshot" -> new SnapshotCommand();
+            case "restore" -> new RestoreBackupCommand();
+            case "stat" -> new StatCommand(System::nanoTime);
+            case "bench" -> new BenchCommand();
+            default -> throw new IllegalArgumentException("no command is named " + name);
         };
     }
 
@@ -139,24 +178,9 @@ public final class WalrusCommandLine {
     }
 
     private static CommandLine plain(WalrusCommand root, CliStreams streams) {
-        return new CommandLine(root)
-                .addSubcommand(new RegisterCommand())
-                .addSubcommand(new PutCommand())
-                .addSubcommand(new GetCommand())
-                .addSubcommand(new TailCommand())
-                .addSubcommand(new FetchCommand())
-                .addSubcommand(new StateCommand())
-                .addSubcommand(new MetricsCommand())
-                .addSubcommand(topicCommand())
-                .addSubcommand(cursorCommand())
-                .addSubcommand(groupCommand())
-                .addSubcommand(new ClusterCommand())
-                .addSubcommand(new CreateBackupCommand())
-                .addSubcommand(new SnapshotCommand())
-                .addSubcommand(new RestoreBackupCommand())
-                .addSubcommand(new StatCommand(System::nanoTime))
-                .addSubcommand(new BenchCommand())
-                .addSubcommand(new CompletionCommand());
+        var commandLine = new CommandLine(root);
+        COMMANDS.forEach(name -> commandLine.addSubcommand(command(name)));
+        return commandLine.addSubcommand(new CompletionCommand());
     }
 
     private static CommandLine topicCommand() {

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToIntFunction;
+import picocli.CommandLine;
 
 /** One run of the command line in this process: what went in, what came out. */
 final class CliRun {
@@ -160,5 +161,10 @@ final class CliRun {
                 return bytes[at++];
             }
         };
+    }
+
+    static CommandLine promptCommands() {
+        return WalrusCommandLine.forPrompt(
+                new WalrusCommand(silentStreams(), root -> 0), silentStreams());
     }
 }

@@ -52,7 +52,7 @@ class ClusterBalanceTest extends CliAtServer {
                 request -> {
                     if (request instanceof Command.State state) {
                         int partitions =
-                                state.topic().startsWith(KafkaGroups.OFFSETS_TOPIC) ? 3 : 1;
+                                state.topic().startsWith(TopicStates.OFFSETS_TOPIC) ? 3 : 1;
                         return new Reply.Json(
                                 "{\"leader_node\":1,\"partitions\":" + partitions + "}");
                     }

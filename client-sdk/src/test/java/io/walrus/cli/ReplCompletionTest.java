@@ -9,9 +9,7 @@ import org.junit.jupiter.api.Test;
 class ReplCompletionTest {
 
     private final ReplCompletion completion =
-            new ReplCompletion(
-                    WalrusCommandLine.forPrompt(new WalrusCommand(null), CliRun.silentStreams()),
-                    () -> List.of("orders", "clicks"));
+            new ReplCompletion(CliRun.promptCommands(), () -> List.of("orders", "clicks"));
 
     @Test
     void theFirstWordIsACommand() {
