@@ -29,6 +29,32 @@ module io.walrus.client {
     exports io.walrus.protocol;
     exports io.walrus.text;
 
-    opens io.walrus.cli to
+    opens io.walrus.cli.backup to
+            info.picocli;
+    opens io.walrus.cli.bench to
+            info.picocli;
+    opens io.walrus.cli.cluster to
+            info.picocli;
+    opens io.walrus.cli.command to
+            info.picocli;
+    opens io.walrus.cli.connection to
+            info.picocli;
+    opens io.walrus.cli.cursor to
+            info.picocli;
+    opens io.walrus.cli.entry to
+            info.picocli;
+    opens io.walrus.cli.group to
+            info.picocli;
+    opens io.walrus.cli.input to
+            info.picocli;
+    opens io.walrus.cli.output to
+            info.picocli;
+    opens io.walrus.cli.repl to
+            info.picocli;
+    opens io.walrus.cli.retention to
+            info.picocli;
+    opens io.walrus.cli.topic to
+            info.picocli;
+    opens io.walrus.cli.transfer to
             info.picocli;
 }

@@ -108,6 +108,15 @@ class ClientDependencyRulesTest {
                     .resideInAPackage("com.github.freva..");
 
     @ArchTest
+    static final ArchRule commandsDoNotUseTheEntryPoint =
+            noClasses()
+                    .that()
+                    .resideInAPackage("io.walrus.cli.*")
+                    .should()
+                    .dependOnClassesThat()
+                    .haveSimpleName("WalrusCommandLine");
+
+    @ArchTest
     static final ArchRule commandLineHasOnePublicEntryPoint =
             classes()
                     .that()

@@ -1,5 +1,7 @@
 package io.walrus.cli;
 
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.fastpath.FastPathRequest;
 import io.walrus.client.WalrusClientOptions;
 import java.io.IOException;
 import java.net.Socket;

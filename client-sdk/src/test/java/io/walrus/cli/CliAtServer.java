@@ -16,30 +16,30 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 
 /** What the tests of commands share: a server, and runs of the command line against it. */
-abstract class CliAtServer {
+public abstract class CliAtServer {
 
-    final Vertx vertx = Vertx.vertx();
-    final ScriptedLog log = new ScriptedLog();
-    ScriptedServer server = ScriptedServer.answering(vertx, log);
+    public final Vertx vertx = Vertx.vertx();
+    public final ScriptedLog log = new ScriptedLog();
+    public ScriptedServer server = ScriptedServer.answering(vertx, log);
 
     @AfterEach
     void closeVertx() {
         ScriptedServer.await(vertx.close());
     }
 
-    CliRun run(String... arguments) {
+    public CliRun run(String... arguments) {
         List<String> all = new ArrayList<>(Arrays.asList(arguments));
         all.add("--addr");
         all.add(server.address());
         return CliRun.of(all.toArray(String[]::new));
     }
 
-    void useServer(Function<Request, Reply> answer) {
+    public void useServer(Function<Request, Reply> answer) {
         server = ScriptedServer.answering(vertx, answer);
     }
 
     /** Like a node of an earlier release, the server does not know the verbs for records. */
-    void useServerWithoutRecords(Function<Request, Reply> answer) {
+    public void useServerWithoutRecords(Function<Request, Reply> answer) {
         useServer(
                 request ->
                         request instanceof Command command

@@ -1,5 +1,6 @@
 package io.walrus.cli;
 
+import io.walrus.cli.command.WalrusCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -16,9 +17,9 @@ import java.util.function.ToIntFunction;
 import picocli.CommandLine;
 
 /** One run of the command line in this process: what went in, what came out. */
-final class CliRun {
+public final class CliRun {
 
-    final ByteArrayOutputStream outBytes = new ByteArrayOutputStream();
+    public final ByteArrayOutputStream outBytes = new ByteArrayOutputStream();
     final ByteArrayOutputStream errBytes = new ByteArrayOutputStream();
     private final List<Object> subcommands = new ArrayList<>();
     private OutputStream out = outBytes;
@@ -29,39 +30,39 @@ final class CliRun {
     private Map<String, String> environment = Map.of();
     private int exitCode;
 
-    static CliRun of(String... arguments) {
+    public static CliRun of(String... arguments) {
         return new CliRun().run(arguments);
     }
 
-    CliRun input(String bytesAsLatin1) {
+    public CliRun input(String bytesAsLatin1) {
         in = new ByteArrayInputStream(bytesAsLatin1.getBytes(StandardCharsets.ISO_8859_1));
         return this;
     }
 
     /** Writes elsewhere; {@link #out()} stays empty then. */
-    CliRun output(OutputStream stream) {
+    public CliRun output(OutputStream stream) {
         out = stream;
         return this;
     }
 
-    CliRun input(InputStream stream) {
+    public CliRun input(InputStream stream) {
         in = stream;
         return this;
     }
 
-    CliRun atTerminal(Path history) {
+    public CliRun atTerminal(Path history) {
         isTerminal = true;
         historyFile = history;
         return this;
     }
 
-    CliRun environment(Map<String, String> variables) {
+    public CliRun environment(Map<String, String> variables) {
         environment = variables;
         return this;
     }
 
     /** Tries the fast path first, as the main class does. */
-    CliRun runAsMain(String... arguments) {
+    public CliRun runAsMain(String... arguments) {
         return run(
                 streams ->
                         WalrusCommandLine.runPlain(streams, arguments)
@@ -76,18 +77,18 @@ final class CliRun {
         return this;
     }
 
-    CliRun with(Object subcommand) {
+    public CliRun with(Object subcommand) {
         subcommands.add(subcommand);
         return this;
     }
 
-    CliRun run(String... arguments) {
+    public CliRun run(String... arguments) {
         return run(
                 streams -> WalrusCommandLine.run(streams, arguments, () -> subcommands.toArray()));
     }
 
     /** One plain request; it fails if the whole command line was needed for it. */
-    static CliRun plain(String... arguments) {
+    public static CliRun plain(String... arguments) {
         return new CliRun()
                 .run(streams -> WalrusCommandLine.runPlain(streams, arguments).orElseThrow());
     }
@@ -112,12 +113,12 @@ final class CliRun {
     }
 
     /** Streams that carry nothing anywhere. */
-    static CliStreams silentStreams() {
+    public static CliStreams silentStreams() {
         return streamsTo(new ByteArrayOutputStream());
     }
 
     /** The same, but for standard output. */
-    static CliStreams streamsTo(ByteArrayOutputStream out) {
+    public static CliStreams streamsTo(ByteArrayOutputStream out) {
         return new CliStreams(
                 InputStream.nullInputStream(),
                 out,
@@ -130,20 +131,20 @@ final class CliRun {
                 Path.of("never-written"));
     }
 
-    int exitCode() {
+    public int exitCode() {
         return exitCode;
     }
 
     /** Standard output, one char per byte. */
-    String out() {
+    public String out() {
         return outBytes.toString(StandardCharsets.ISO_8859_1);
     }
 
-    String err() {
+    public String err() {
         return errBytes.toString(StandardCharsets.UTF_8);
     }
 
-    List<String> errLines() {
+    public List<String> errLines() {
         return Arrays.asList(err().split("\n"));
     }
 
@@ -163,7 +164,7 @@ final class CliRun {
         };
     }
 
-    static CommandLine promptCommands() {
+    public static CommandLine promptCommands() {
         return WalrusCommandLine.forPrompt(
                 new WalrusCommand(silentStreams(), root -> 0), silentStreams());
     }

@@ -2,6 +2,7 @@ package io.walrus.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;

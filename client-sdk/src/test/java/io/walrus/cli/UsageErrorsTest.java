@@ -2,6 +2,7 @@ package io.walrus.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.cli.output.ExitCode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -3,6 +3,9 @@ package io.walrus.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.input.DurationConverter;
+import io.walrus.cli.input.TimeParser;
 import io.walrus.fuzz.Corpus;
 import io.walrus.fuzz.Fuzzed;
 import java.nio.charset.StandardCharsets;

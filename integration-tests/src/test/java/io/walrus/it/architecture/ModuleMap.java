@@ -49,8 +49,25 @@ final class ModuleMap {
             client                  : protocol text
             client.bus              : client protocol
             client.micrometer       : client protocol
+            cli                     :
             cli.load                : client protocol
-            cli                     : client protocol text cli.load
+            cli.output              : cli client protocol
+            cli.input               : cli.output protocol text
+            cli.connection          : cli cli.input cli.output client protocol text
+            cli.command             : cli cli.connection cli.input cli.output client protocol text
+            cli.backup              : cli cli.command cli.connection cli.input cli.output client protocol text
+            cli.cursor              : cli.command cli.connection cli.output client protocol
+            cli.group               : cli.command cli.connection cli.input cli.output client protocol
+            cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol text
+            cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client protocol
+            cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol text
+            cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client protocol
+            cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client protocol text
+            cli.fastpath            : cli.connection cli.entry cli.output client protocol
+            cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol text
+            cli.ClassArchiveTraining : cli.connection cli.fastpath client
+            cli.topic               : cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol
+            cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic text
 
             node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing node.coordinator client node.plane node.retention node.segment node.read
             node.console            : node.access node.task node.observe protocol metadata node.plane node.segment node.storage

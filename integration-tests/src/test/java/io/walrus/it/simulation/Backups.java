@@ -2,8 +2,8 @@ package io.walrus.it.simulation;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.cli.BackupCommands;
-import io.walrus.cli.BackupCommands.Result;
+import io.walrus.cli.backup.BackupCommands;
+import io.walrus.cli.backup.BackupCommands.Result;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;

@@ -2,7 +2,7 @@ package io.walrus.it.simulation;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.walrus.cli.BackupCommands;
+import io.walrus.cli.backup.BackupCommands;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.concurrent.BlockingQueue;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.cli.BackupCommands;
-import io.walrus.cli.BackupCommands.Result;
+import io.walrus.cli.backup.BackupCommands;
+import io.walrus.cli.backup.BackupCommands.Result;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GiveUpSegment;

@@ -1,0 +1,201 @@
+package io.walrus.cli.backup;
+
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.connection.FrameLimit;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.client.ClientMetrics;
+import io.walrus.client.RetryPolicy;
+import io.walrus.client.WalrusClientException;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/**
+ * Sends the requests of a backup or a restore. They are all repeatable, so each is retried through
+ * a failover. Several threads share one connection, on which their requests are pipelined.
+ */
+final class BackupCalls implements AutoCloseable {
+
+    private static final int THREADS = 32;
+
+    /** Work that may use the backup's files. */
+    @FunctionalInterface
+    interface Task<T> {
+        void run(T item) throws IOException;
+    }
+
+    /** The connection and the clock. The cluster simulation replaces them. */
+    interface Link extends RetryPolicy.Timer {
+        Future<Reply> send(Command command);
+
+        /** The number of threads that may call at once. */
+        int threads();
+
+        void close();
+    }
+
+    private record ServerLink(ServerConnection connection) implements Link {
+        @Override
+        public Future<Reply> send(Command command) {
+            return connection.client().send(command);
+        }
+
+        @Override
+        public Future<?> pause(long millis) {
+            return connection.timer().pause(millis);
+        }
+
+        @Override
+        public long nanoTime() {
+            return System.nanoTime();
+        }
+
+        @Override
+        public int threads() {
+            return THREADS;
+        }
+
+        @Override
+        public void close() {
+            connection.close();
+        }
+    }
+
+    private final Link link;
+    private volatile boolean wasInterrupted;
+
+    /** Opens another connection to the same servers. */
+    BackupCalls(ServerConnection connection, FrameLimit limit) {
+        // If no request is in flight, the client reconnects without failing any.
+        var disconnects =
+                new ClientMetrics() {
+                    @Override
+                    public void connectionClosed() {
+                        wasInterrupted = true;
+                    }
+                };
+        this.link = new ServerLink(connection.withLimit(limit, disconnects));
+    }
+
+    BackupCalls(Link link) {
+        this.link = link;
+    }
+
+    /** Returns the reply, or fails the command with its error. */
+    Reply call(Command command) {
+        return ask(command, Set.of());
+    }
+
+    JsonObject json(Command command) {
+        return ServerConnection.json((Reply.Json) call(command));
+    }
+
+    /** Returns the name and id of every partition, in the order of their ids. */
+    List<JsonObject> partitions() {
+        var all = new ArrayList<JsonObject>();
+        for (long afterId = 0; ; afterId = all.get(all.size() - 1).getLong("id")) {
+            JsonArray page = json(new BackupCommand.Catalog(afterId)).getJsonArray("partitions");
+            if (page.isEmpty()) {
+                return all;
+            }
+            page.forEach(one -> all.add((JsonObject) one));
+        }
+    }
+
+    /** Like {@link #call}, but returns the errors that the caller handles. */
+    Reply ask(Command command, Set<ErrorCode> handled) {
+        var attempts = new AtomicInteger();
+        Reply reply =
+                ServerConnection.await(
+                        RetryPolicy.REPEATABLE
+                                .send(
+                                        link,
+                                        command,
+                                        same -> {
+                                            if (attempts.getAndIncrement() > 0) {
+                                                wasInterrupted = true;
+                                            }
+                                            return link.send(same);
+                                        })
+                                .recover(BackupCalls::asTimeout));
+        if (!(reply instanceof Reply.Err err) || handled.contains(err.code())) {
+            return reply;
+        }
+        if (err.code() == ErrorCode.NO_COMMAND) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "a node runs an earlier release, which has no backups; upgrade all nodes of the cluster");
+        }
+        throw ServerConnection.refused(err);
+    }
+
+    /** A cluster that stops answering during a run fails it with the exit code of a refusal. */
+    private static Future<Reply> asTimeout(Throwable failure) {
+        return failure instanceof WalrusClientException known
+                        && CliFailure.of(known).exitCode() == ExitCode.UNREACHABLE
+                ? Future.succeededFuture(
+                        new Reply.Err(
+                                ErrorCode.TIMED_OUT,
+                                String.valueOf(CliFailure.of(known).getMessage())))
+                : Future.failedFuture(failure);
+    }
+
+    /** Whether a connection was lost or a request was repeated, as happens when a node restarts. */
+    boolean wasInterrupted() {
+        return wasInterrupted;
+    }
+
+    /**
+     * Runs a task for each item, several at a time. After a failure it starts no more, and throws
+     * once the running ones have ended.
+     */
+    <T> void forEach(List<T> items, Task<T> task) throws IOException {
+        var next = new AtomicInteger();
+        var failures = new ConcurrentLinkedQueue<Throwable>();
+        Runnable worker =
+                () -> {
+                    try {
+                        for (int at = next.getAndIncrement();
+                                at < items.size() && failures.isEmpty();
+                                at = next.getAndIncrement()) {
+                            task.run(items.get(at));
+                        }
+                    } catch (IOException | RuntimeException | Error failure) {
+                        failures.add(failure);
+                    }
+                };
+        Executor threads = work -> new Thread(work, "walrus-backup").start();
+        CompletableFuture.allOf(
+                        Stream.generate(() -> CompletableFuture.runAsync(worker, threads))
+                                .limit(Math.min(link.threads(), items.size()))
+                                .toArray(CompletableFuture<?>[]::new))
+                .join();
+        Throwable first = failures.peek();
+        if (first instanceof IOException failure) {
+            throw failure;
+        } else if (first instanceof RuntimeException failure) {
+            throw failure;
+        } else if (first instanceof Error failure) {
+            throw failure;
+        }
+    }
+
+    @Override
+    public void close() {
+        link.close();
+    }
+}

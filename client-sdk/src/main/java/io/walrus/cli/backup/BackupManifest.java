@@ -1,0 +1,380 @@
+package io.walrus.cli.backup;
+
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.output.EntryWriter;
+import io.walrus.protocol.Partition;
+import io.walrus.text.ByteSize;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
+import java.util.zip.Checksum;
+
+/**
+ * One snapshot: everything except the entries, and which blocks hold those. The file has a header
+ * line, one line for each partition, and a last line with the checksum of the others.
+ *
+ * <ul>
+ *   <li>first: {@code walrus_backup} (the format version, 2), the {@code id} and start {@code time}
+ *       of the run, and {@code cluster}, as {@code CATALOG} returns it.
+ *   <li>one per partition: {@code snapshot}, as {@code SNAPSHOT} returns it, and {@code blocks},
+ *       which maps each segment number to its blocks in order. A block is {@code [sha256, bytes,
+ *       entries]}, followed by {@code file} and {@code position} if it came from a data file.
+ *   <li>last: {@code crc32c}, the checksum of all earlier lines.
+ * </ul>
+ *
+ * <p>In format 1, {@code manifest.jsonl} is the only manifest. Its blocks are {@code [file,
+ * position, bytes, entries, crc32c]}, and the data files hold blocks without headers. The first new
+ * snapshot copies that manifest unchanged into {@code snapshots}. If one of its blocks is later
+ * copied into a pack, the header has the SHA-256 of the text {@code CRC FILE POSITION}, with the
+ * CRC in eight hexadecimal digits.
+ *
+ * @param number the number of the snapshot in its directory, which is not part of the file
+ * @param id differs for every run, so that a restore cannot be resumed with another snapshot
+ * @param time when the run began
+ * @param cluster the settings of the source, as CATALOG returned them
+ */
+record BackupManifest(
+        int number, String id, Instant time, JsonObject cluster, List<Part> partitions) {
+
+    static final int FORMAT = 2;
+    static final String DAMAGED = "is damaged: its checksum does not match";
+
+    private static final Pattern INTERNAL = Pattern.compile("__group\\.([0-9]{1,18})\\.(.+)");
+
+    /** A group in one partition. */
+    record Group(long partitionId, String name) {
+        /** The name of the topic with the group's state, if the partition had that id. */
+        String topicFor(long id) {
+            return "__group." + id + "." + name;
+        }
+    }
+
+    /**
+     * One partition. While it is being copied, one thread at a time changes it.
+     *
+     * @param snapshot the reply to SNAPSHOT
+     * @param blocks the blocks of each segment in order, by segment number
+     */
+    record Part(JsonObject snapshot, SortedMap<Integer, List<BackupBlock>> blocks) {
+        String name() {
+            return snapshot.getString("name");
+        }
+
+        long id() {
+            return snapshot.getLong("id");
+        }
+
+        String topic() {
+            return Partition.of(name()).topic();
+        }
+
+        boolean isSameAs(Part other) {
+            return id() == other.id() && name().equals(other.name());
+        }
+
+        boolean isInternal() {
+            return BackupManifest.isInternal(name());
+        }
+
+        /** The group whose state it holds, if any. */
+        Optional<Group> group() {
+            return Optional.of(INTERNAL.matcher(name()))
+                    .filter(Matcher::matches)
+                    .map(name -> new Group(Long.parseLong(name.group(1)), name.group(2)))
+                    .filter(group -> group.partitionId() > 0);
+        }
+
+        long entries() {
+            return blocks.values().stream().mapToLong(BackupBlock::entriesIn).sum();
+        }
+
+        List<Segment> segments() {
+            return snapshot.getJsonArray("segments").stream()
+                    .map(json -> new Segment((JsonObject) json))
+                    .toList();
+        }
+
+        List<BackupBlock> blocksOf(Segment segment) {
+            return blocks.getOrDefault(segment.number(), List.of());
+        }
+
+        NavigableMap<Long, BackupBlock> blocksByOffset(Segment segment) {
+            var byOffset = new TreeMap<Long, BackupBlock>();
+            long offset = 0;
+            for (BackupBlock block : blocksOf(segment)) {
+                byOffset.put(offset, block);
+                offset += block.entries();
+            }
+            return byOffset;
+        }
+
+        /** Whether it has as many entries as a segment of another snapshot, which is not empty. */
+        boolean hasAllOf(Segment segment) {
+            return segment.count() > 0
+                    && BackupBlock.entriesIn(blocksOf(segment)) == segment.count();
+        }
+
+        /** The blocks at the start of a segment that both have. */
+        List<BackupBlock> sharedBlocks(Part other, Segment segment) {
+            List<BackupBlock> own = blocksOf(segment);
+            List<BackupBlock> others = other.blocksOf(segment);
+            int shared = 0;
+            while (shared < Math.min(own.size(), others.size())
+                    && own.get(shared).isSameAs(others.get(shared))) {
+                shared++;
+            }
+            return own.subList(0, shared);
+        }
+
+        /** The number of entries that remain to be copied. */
+        long missing(Segment segment) {
+            return segment.isLost()
+                    ? 0
+                    : segment.count() - BackupBlock.entriesIn(blocksOf(segment));
+        }
+
+        String describe(Segment segment) {
+            return "segment %d of %s".formatted(segment.number(), name());
+        }
+    }
+
+    /** A view of one segment in a snapshot. */
+    record Segment(JsonObject json) {
+        int number() {
+            return json.getInteger("number");
+        }
+
+        long count() {
+            return json.getLong("count");
+        }
+
+        boolean isLost() {
+            return json.getBoolean("lost", false);
+        }
+
+        /** Whether it is lost, and an operator has accepted that. */
+        boolean isGivenUp() {
+            return json.getBoolean("given_up", false);
+        }
+
+        /** Records that the snapshot has the entries, although the cluster has lost them. */
+        void markPresent() {
+            List.of("lost", "given_up", "skipped", "newest_millis").forEach(json::remove);
+        }
+    }
+
+    /** Whether a partition holds the state of a group, or the offsets of Kafka groups. */
+    static boolean isInternal(String partition) {
+        return INTERNAL.matcher(partition).matches();
+    }
+
+    String clusterId() {
+        return cluster.getString("id");
+    }
+
+    BackupManifest withPartitions(List<Part> others) {
+        return new BackupManifest(number, id, time, cluster, others);
+    }
+
+    Map<Long, Part> partitionsById() {
+        return partitions.stream().collect(Collectors.toMap(Part::id, part -> part));
+    }
+
+    List<BackupBlock> blocks() {
+        return partitions.stream()
+                .flatMap(part -> part.blocks().values().stream())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Describes each segment whose entries the cluster had lost. */
+    List<String> lostSegments() {
+        return partitions.stream()
+                .flatMap(
+                        part ->
+                                part.segments().stream()
+                                        .filter(Segment::isLost)
+                                        .map(part::describe))
+                .toList();
+    }
+
+    SortedSet<String> topics() {
+        return partitions.stream()
+                .filter(part -> !part.isInternal())
+                .map(Part::topic)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    long entries() {
+        return partitions.stream()
+                .filter(part -> !part.isInternal())
+                .mapToLong(Part::entries)
+                .sum();
+    }
+
+    long bytes() {
+        return blocks().stream().mapToLong(BackupBlock::bytes).sum();
+    }
+
+    /** A summary such as "3 topics, 1,200 entries, 1.5 MiB". */
+    String summary() {
+        int topics = topics().size();
+        return "%,d topic%s, %s, %s"
+                .formatted(
+                        topics,
+                        topics == 1 ? "" : "s",
+                        EntryWriter.counted(entries()),
+                        ByteSize.text(bytes()));
+    }
+
+    /** Text such as "snapshots 1, 2, 5". */
+    static String named(List<Integer> numbers) {
+        if (numbers.isEmpty()) {
+            return "no snapshot";
+        }
+        return numbers.stream()
+                .map(String::valueOf)
+                .collect(
+                        Collectors.joining(
+                                ", ", numbers.size() == 1 ? "snapshot " : "snapshots ", ""));
+    }
+
+    /** A manifest that has only the format, so that an earlier release asks for a newer one. */
+    static byte[] marker() {
+        String header = "{\"walrus_backup\":" + FORMAT + "}\n";
+        var checksum = new CRC32C();
+        checksum.update(header.getBytes(StandardCharsets.UTF_8));
+        return (header + lastLine(checksum)).getBytes(StandardCharsets.UTF_8);
+    }
+
+    void write(OutputStream file) throws IOException {
+        var out = new CheckedOutputStream(file, new CRC32C());
+        writeLine(
+                out,
+                new JsonObject()
+                        .put("walrus_backup", FORMAT)
+                        .put("id", id)
+                        .put("time", time.toString())
+                        .put("cluster", cluster));
+        for (Part part : partitions) {
+            var blocks = new JsonObject();
+            part.blocks()
+                    .forEach(
+                            (number, list) ->
+                                    blocks.put(
+                                            number.toString(),
+                                            new JsonArray(
+                                                    list.stream()
+                                                            .map(BackupBlock::toJson)
+                                                            .toList())));
+            writeLine(out, new JsonObject().put("snapshot", part.snapshot()).put("blocks", blocks));
+        }
+        file.write(lastLine(out.getChecksum()).getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static void writeLine(OutputStream out, JsonObject line) throws IOException {
+        out.write((line.encode() + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String lastLine(Checksum checksum) {
+        return "{\"crc32c\":" + checksum.getValue() + "}\n";
+    }
+
+    static boolean hasValidChecksum(byte[] bytes) {
+        int end = lastLineAt(bytes);
+        var checksum = new CRC32C();
+        checksum.update(bytes, 0, end);
+        return end > 0
+                && lastLine(checksum)
+                        .equals(new String(bytes, end, bytes.length - end, StandardCharsets.UTF_8));
+    }
+
+    private static int lastLineAt(byte[] bytes) {
+        int at = Math.max(0, bytes.length - 1);
+        while (at > 0 && bytes[at - 1] != '\n') {
+            at--;
+        }
+        return at;
+    }
+
+    /**
+     * @throws IllegalArgumentException with the end of a sentence about the file, if it cannot be
+     *     used
+     */
+    static BackupManifest read(int number, byte[] bytes) {
+        if (!hasValidChecksum(bytes)) {
+            throw new IllegalArgumentException(DAMAGED);
+        }
+        try {
+            return parse(
+                    number,
+                    new String(bytes, 0, lastLineAt(bytes), StandardCharsets.UTF_8)
+                            .lines()
+                            .map(JsonObject::new)
+                            .iterator());
+        } catch (DecodeException
+                | ClassCastException
+                | NullPointerException
+                | IndexOutOfBoundsException
+                | DateTimeException invalid) {
+            throw new IllegalArgumentException("is not the manifest of a backup", invalid);
+        }
+    }
+
+    private static BackupManifest parse(int number, Iterator<JsonObject> lines) {
+        JsonObject header = lines.next();
+        int format = header.getInteger("walrus_backup");
+        if (format < 1 || format > FORMAT) {
+            throw new IllegalArgumentException(
+                    "has format %d, but this release reads only formats 1 to %d; use a newer release"
+                            .formatted(format, FORMAT));
+        }
+        var partitions = new ArrayList<Part>();
+        lines.forEachRemaining(line -> partitions.add(parsePart(line, format)));
+        return new BackupManifest(
+                number,
+                header.getString("id"),
+                Instant.parse(header.getString("time")),
+                header.getJsonObject("cluster"),
+                partitions);
+    }
+
+    private static Part parsePart(JsonObject line, int format) {
+        var part = new Part(line.getJsonObject("snapshot"), new TreeMap<>());
+        JsonObject blocks = line.getJsonObject("blocks");
+        for (String number : blocks.fieldNames()) {
+            part.blocks()
+                    .put(
+                            Integer.valueOf(number),
+                            blocks.getJsonArray(number).stream()
+                                    .map(json -> BackupBlock.of((JsonArray) json, format))
+                                    .toList());
+        }
+        for (Segment segment : part.segments()) {
+            if (part.missing(segment) != 0) {
+                throw new IllegalArgumentException(
+                        "is incomplete: it does not list all entries of " + part.describe(segment));
+            }
+        }
+        return part;
+    }
+}

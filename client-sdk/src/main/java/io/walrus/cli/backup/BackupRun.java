@@ -1,0 +1,349 @@
+package io.walrus.cli.backup;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.CliStreams;
+import io.walrus.cli.backup.BackupManifest.Part;
+import io.walrus.cli.backup.BackupManifest.Segment;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.output.Progress;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Reply;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+
+/**
+ * One run of {@code walrus backup}, which adds a snapshot and changes no earlier one.
+ *
+ * <p>The state of groups is copied before the topics are even listed. It therefore never refers to
+ * an entry or a dead letter that the backup lacks.
+ */
+final class BackupRun {
+
+    /** How often a partition's copy may be overtaken by the removal of its segments. */
+    private static final int SNAPSHOTS_MAX = 20;
+
+    private static final int WARNINGS_MAX = 50;
+
+    /** See the options of {@link CreateBackupCommand}. */
+    record Options(boolean skipsLost, boolean repairs, boolean allowsOtherCluster) {}
+
+    private final BackupCalls calls;
+    private final BackupSource source;
+    private final BackupDirectory directory;
+    private final BlockStore store;
+    private final CliStreams streams;
+    private final Options options;
+
+    /** The previous snapshot and this one, by partition id. */
+    private final Map<Long, Part> previous = new HashMap<>();
+
+    private final SortedMap<Long, Part> parts = new ConcurrentSkipListMap<>();
+
+    private final Set<String> deleted = new ConcurrentSkipListSet<>();
+    private List<Integer> damaged = List.of();
+
+    BackupRun(BackupCalls calls, BackupDirectory directory, CliStreams streams, Options options)
+            throws IOException {
+        this.calls = calls;
+        this.source = new BackupSource(calls);
+        this.directory = directory;
+        this.store = directory.blocks();
+        this.streams = streams;
+        this.options = options;
+    }
+
+    /** Returns the new snapshot once it is durable. */
+    BackupManifest run(UUID id, Instant time) throws IOException {
+        String clusterId = cluster().getString("id");
+        Optional<BackupManifest> before = directory.newest(any -> true);
+        before.ifPresent(
+                snapshot -> {
+                    checkMayContinue(snapshot.clusterId(), clusterId);
+                    previous.putAll(snapshot.partitionsById());
+                });
+        var check = new BackupCheck(directory, streams);
+        if (options.repairs()) {
+            check.readAll(directory.numbers());
+        }
+        boolean needsRepair =
+                options.repairs()
+                        || before.map(BackupManifest::number).orElse(0) < directory.nextNumber() - 1
+                        || (before.isPresent() && !check.isComplete(before.get()));
+        BackupManifest manifest;
+        try {
+            copyAll(true);
+            copyAll(false);
+            dropIncompleteTopics();
+            if (needsRepair) {
+                repairEarlierSnapshots();
+                damaged = check.damagedAmong(directory.numbers());
+            }
+            JsonObject cluster = cluster();
+            checkSameHistory(clusterId, cluster);
+            manifest =
+                    new BackupManifest(
+                            directory.nextNumber(),
+                            id.toString(),
+                            time.truncatedTo(ChronoUnit.SECONDS),
+                            cluster,
+                            List.copyOf(parts.values()));
+        } catch (IOException | RuntimeException failure) {
+            store.discard();
+            throw failure;
+        }
+        directory.add(manifest);
+        for (String topic : deleted) {
+            streams.err()
+                    .printf(
+                            "The topic %s was deleted during the backup and is not part of it.%n",
+                            topic);
+        }
+        before.ifPresent(snapshot -> warnOfLosses(snapshot, manifest));
+        return manifest;
+    }
+
+    /** The earlier snapshots that this run found damaged, and could not repair. */
+    List<Integer> damagedSnapshots() {
+        return damaged;
+    }
+
+    private JsonObject cluster() {
+        JsonObject page = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
+        if (page.containsKey("restoring")) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "the cluster has an unfinished restore; finish it with 'walrus restore' first");
+        }
+        return page.getJsonObject("cluster");
+    }
+
+    /**
+     * Another cluster's snapshots would push this one's out when the directory is pruned. The id of
+     * a recovered cluster extends that of its predecessor.
+     */
+    private void checkMayContinue(String before, String now) {
+        if (!options.allowsOtherCluster() && !now.equals(before) && !now.startsWith(before + "_")) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "%s is for backups of the cluster %s, but this is the cluster %s; choose another directory, or add --allow-other-cluster if this cluster replaces that one"
+                            .formatted(directory, before, now));
+        }
+    }
+
+    /** During an interruption, the nodes may have been started from old copies. */
+    private void checkSameHistory(String clusterId, JsonObject cluster) throws IOException {
+        var replaced =
+                new CliFailure(
+                        ExitCode.REFUSED,
+                        "the cluster was replaced or lost entries during the backup, so no snapshot was made; run the backup again");
+        if (!clusterId.equals(cluster.getString("id"))) {
+            throw replaced;
+        }
+        if (calls.wasInterrupted()) {
+            calls.forEach(
+                    List.copyOf(parts.values()),
+                    part -> {
+                        if (!new PartitionCopy(source, store, part)
+                                .isStillInCluster(earlier(part))) {
+                            throw replaced;
+                        }
+                    });
+        }
+    }
+
+    private void repairEarlierSnapshots() throws IOException {
+        for (int number : directory.numbers()) {
+            calls.forEach(
+                    directory
+                            .intactSnapshot(number)
+                            .map(BackupManifest::partitions)
+                            .orElse(List.of()),
+                    earlier -> {
+                        Part part = parts.get(earlier.id());
+                        if (part != null) {
+                            new PartitionCopy(source, store, part).repair(earlier);
+                        }
+                    });
+        }
+    }
+
+    private void warnOfLosses(BackupManifest before, BackupManifest after) {
+        List<String> losses = SnapshotChanges.losses(before, after);
+        if (losses.isEmpty()) {
+            return;
+        }
+        PrintStream err = streams.err();
+        err.printf(
+                "Warning: snapshot %d lacks data that snapshot %d has:%n",
+                after.number(), before.number());
+        losses.stream().limit(WARNINGS_MAX).forEach(loss -> err.println("  " + loss));
+        if (losses.size() > WARNINGS_MAX) {
+            err.printf("  ... and %,d more%n", losses.size() - WARNINGS_MAX);
+        }
+        err.printf(
+                "Until that snapshot is pruned, you can restore a topic with 'walrus restore %s --snapshot %d --topic NAME'.%n",
+                directory, before.number());
+    }
+
+    /** Takes all snapshots first, so that they are close together in time. */
+    private void copyAll(boolean internal) throws IOException {
+        List<JsonObject> listed =
+                calls.partitions().stream()
+                        .filter(one -> one.getBoolean("internal") == internal)
+                        .toList();
+        calls.forEach(listed, one -> snapshot(one.getString("name"), one.getLong("id")));
+        List<Part> found =
+                listed.stream()
+                        .map(one -> parts.get(one.getLong("id")))
+                        .filter(Objects::nonNull)
+                        .toList();
+        long total =
+                found.stream()
+                        .mapToLong(part -> part.segments().stream().mapToLong(part::missing).sum())
+                        .sum();
+        try (var progress = Progress.ofEntries(streams, internal ? "groups" : "topics", total)) {
+            calls.forEach(found, part -> copy(part, progress));
+        }
+    }
+
+    /** Records the partition's current state, with the blocks that this run already has. */
+    private void snapshot(String name, long id) {
+        Part copied = parts.get(id);
+        Reply reply =
+                calls.ask(
+                        new PinnedCommand(
+                                id, 0, new BackupCommand.Snapshot(Partition.of(name).name())),
+                        Set.of(ErrorCode.NO_TOPIC));
+        if (!(reply instanceof Reply.Json json)) {
+            parts.remove(id);
+            if (!BackupManifest.isInternal(name)) {
+                deleted.add(Partition.of(name).topic());
+            }
+            return;
+        }
+        var part = new Part(ServerConnection.json(json), new TreeMap<>());
+        for (Segment segment : part.segments()) {
+            List<BackupBlock> blocks = copied == null ? List.of() : copied.blocksOf(segment);
+            if (!segment.isLost()) {
+                if (!blocks.isEmpty() && BackupBlock.entriesIn(blocks) <= segment.count()) {
+                    part.blocks().put(segment.number(), new ArrayList<>(blocks));
+                }
+            } else if (!earlier(part).hasAllOf(segment)) {
+                // Fails before anything is copied.
+                checkMayBeSkipped(part, segment);
+            }
+        }
+        parts.put(id, part);
+    }
+
+    /** Returns the partition in the previous snapshot, or one without segments. */
+    private Part earlier(Part part) {
+        Part earlier = previous.get(part.id());
+        return earlier != null && earlier.isSameAs(part)
+                ? earlier
+                : new Part(JsonObject.of("segments", JsonArray.of()), new TreeMap<>());
+    }
+
+    private void checkMayBeSkipped(Part part, Segment segment) {
+        if (!options.skipsLost()
+                && !segment.isGivenUp()
+                && earlier(part).segments().stream()
+                        .noneMatch(one -> one.number() == segment.number() && one.isLost())) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "the cluster has lost %s, so no new backup was made; add --skip-lost to back up everything else"
+                            .formatted(part.describe(segment)));
+        }
+    }
+
+    /**
+     * If retention, a trim or a group's rollover removes a segment first, the copy continues from a
+     * new snapshot.
+     */
+    private void copy(Part first, Progress progress) throws IOException {
+        Part part = first;
+        for (int attempt = 1; part != null && !copySegments(part, progress); attempt++) {
+            if (attempt == SNAPSHOTS_MAX) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "the segments of %s are removed faster than they can be copied; let the topic keep more, and run the backup again"
+                                .formatted(part.name()));
+            }
+            snapshot(part.name(), part.id());
+            part = parts.get(part.id());
+        }
+    }
+
+    /** Returns false if the partition or one of its segments no longer exists. */
+    private boolean copySegments(Part part, Progress progress) throws IOException {
+        var copy = new PartitionCopy(source, store, part);
+        if (!copy.copy(earlier(part), options.repairs(), progress)) {
+            return false;
+        }
+        copy.fillLostSegments(earlier(part));
+        part.segments().stream()
+                .filter(Segment::isLost)
+                .forEach(segment -> checkMayBeSkipped(part, segment));
+        return true;
+    }
+
+    /**
+     * Makes the partitions agree where the cluster changed during the run. A topic that was deleted
+     * is dropped with its groups. Any other gets the settings of partition 0, and the partitions
+     * that were listed.
+     */
+    private void dropIncompleteTopics() {
+        parts.values().removeIf(part -> deleted.contains(Partition.of(part.name()).topic()));
+        var byTopic = new HashMap<String, List<Part>>();
+        for (Part part : List.copyOf(parts.values())) {
+            Partition partition = Partition.of(part.name());
+            List<Part> topic =
+                    byTopic.computeIfAbsent(partition.topic(), name -> new ArrayList<>());
+            if (partition.index() == 0) {
+                // Ids ascend, so anything here belongs to a deleted topic of the same name.
+                topic.forEach(old -> parts.remove(old.id()));
+                topic.clear();
+            }
+            topic.add(part);
+        }
+        for (List<Part> topic : byTopic.values()) {
+            if (Partition.of(topic.get(topic.size() - 1).name()).index() >= topic.size()) {
+                // A restore has added the topic between two pages of the catalog.
+                topic.forEach(part -> parts.remove(part.id()));
+            }
+            topic.forEach(
+                    part ->
+                            part.snapshot()
+                                    .put("partitions", topic.size())
+                                    .put(
+                                            "settings",
+                                            topic.get(0).snapshot().getJsonObject("settings")));
+        }
+        parts.values()
+                .removeIf(
+                        part ->
+                                part.group()
+                                        .filter(group -> !parts.containsKey(group.partitionId()))
+                                        .isPresent());
+    }
+}

@@ -1,0 +1,157 @@
+package io.walrus.cli.backup;
+
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.FrameLimit;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.FrameParser;
+import io.walrus.text.ByteSize;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.UUID;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code walrus backup DIR}: adds a snapshot of a running cluster to a directory, or verifies the
+ * snapshots.
+ */
+@CommandLine.Command(
+        name = "backup",
+        description = "Back up the whole cluster into a directory, or verify a backup.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "Each run adds a snapshot of all topics with their entries, cursors, groups and settings. The cluster keeps running. Snapshots share their data, so a run copies only new entries. It never changes or deletes an earlier snapshot.",
+            "",
+            "A token needs the admin right on all topics. See also 'walrus snapshot' and 'walrus restore'."
+        })
+@SuppressWarnings("NullAway.Init")
+public // picocli sets the fields.
+final class CreateBackupCommand implements Runnable {
+
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+
+    @Parameters(
+            paramLabel = "DIR",
+            description =
+                    "A new or empty directory, or one with earlier snapshots of this cluster.")
+    private Path dir;
+
+    @Option(
+            names = "--verify",
+            description =
+                    "Read and check all snapshots in DIR instead of making one. This needs no cluster.")
+    private boolean verifies;
+
+    @Option(
+            names = "--skip-lost",
+            description = "Make the backup even if the cluster has lost segments.")
+    private boolean skipsLost;
+
+    @Option(
+            names = "--repair",
+            description =
+                    "Also read all earlier snapshots, and copy their damaged blocks from the cluster again. Compare every reused block with the cluster.")
+    private boolean repairs;
+
+    @Option(
+            names = "--allow-other-cluster",
+            description =
+                    "Continue in a directory whose newest snapshot is of another cluster, as after a restore.")
+    private boolean allowsOtherCluster;
+
+    @Override
+    public void run() {
+        for (String option : List.of("--skip-lost", "--repair", "--allow-other-cluster")) {
+            if (verifies && spec.findOption(option).<Boolean>getValue()) {
+                throw new CommandLine.ParameterException(
+                        spec.commandLine(),
+                        option + " cannot be used with --verify, which makes no backup");
+            }
+        }
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        try {
+            warnOfLostSegments(root, verifies ? verify(root) : backUp(root));
+        } catch (IOException failure) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    verifies
+                            ? "cannot read %s: %s".formatted(dir, BackupFiles.reason(failure))
+                            : "cannot write the backup to %s: %s; any earlier snapshots there are still usable"
+                                    .formatted(dir, BackupFiles.reason(failure)));
+        }
+    }
+
+    private BackupManifest verify(WalrusCommand root) throws IOException {
+        try (var directory = BackupDirectory.forReading(dir)) {
+            NavigableSet<Integer> numbers = directory.numbers();
+            new BackupCheck(directory, root.streams()).verify(numbers);
+            BackupManifest manifest = directory.snapshot(numbers.last());
+            root.writeLine(
+                    "The backup of %s is intact: %s."
+                            .formatted(manifest.time(), manifest.summary()));
+            if (numbers.size() > 1) {
+                root.writeLine("All %,d snapshots are intact.".formatted(numbers.size()));
+            }
+            return manifest;
+        }
+    }
+
+    private BackupManifest backUp(WalrusCommand root) throws IOException {
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        connection.call(new Command.Hello());
+        // A reply holds at least one whole batch, which may exceed the limit for requests.
+        try (var directory = BackupDirectory.forWriting(dir);
+                var calls =
+                        new BackupCalls(
+                                connection,
+                                new FrameLimit(FrameParser.FRAME_BYTES_MAX_CEILING, 0))) {
+            var options = new BackupRun.Options(skipsLost, repairs, allowsOtherCluster);
+            var run = new BackupRun(calls, directory, root.streams(), options);
+            BackupManifest manifest = run.run(UUID.randomUUID(), Instant.now());
+            root.writeLine(
+                    "Backed up %s (%s new)."
+                            .formatted(
+                                    manifest.summary(),
+                                    ByteSize.text(directory.blocks().addedBytes())));
+            root.writeLine("Saved as snapshot %d.".formatted(manifest.number()));
+            reportDamage(root, run.damagedSnapshots());
+            return manifest;
+        }
+    }
+
+    private void reportDamage(WalrusCommand root, List<Integer> damaged) {
+        if (damaged.isEmpty()) {
+            return;
+        }
+        String text =
+                "the cluster does not have what is needed to repair %s; see 'walrus backup %s --verify' and 'walrus snapshot delete'"
+                        .formatted(BackupManifest.named(damaged), dir);
+        if (repairs) {
+            throw new CliFailure(ExitCode.REFUSED, text);
+        }
+        root.note("Warning: " + text + ".");
+    }
+
+    static void warnOfLostSegments(WalrusCommand root, BackupManifest manifest) {
+        manifest.lostSegments()
+                .forEach(
+                        segment ->
+                                root.note(
+                                        "Warning: the backup lacks "
+                                                + segment
+                                                + ", which its cluster had lost."));
+    }
+}

@@ -1,0 +1,166 @@
+package io.walrus.cli.backup;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * Writes and lists a pack, which holds blocks of any segments. The index repeats the headers, so
+ * one read lists a pack, and the blocks of a pack that has lost its end can still be found.
+ *
+ * <pre>
+ * | header | block | header | block | ... | empty header | header | header | ... | i32 n | u32 CRC |
+ *                                                        '------- the index ----'
+ * header: | 32 bytes key | i32 length of the block |
+ * </pre>
+ *
+ * <p>The key is the SHA-256 of the block. Each entry of a block has a 4-byte length, followed by
+ * the append time (8 bytes, big-endian) and the stored entry; the length includes the time.
+ */
+final class PackFile implements AutoCloseable {
+
+    private static final int KEY_BYTES = 32;
+    private static final int HEADER_BYTES = KEY_BYTES + Integer.BYTES;
+    private static final int TRAILER_BYTES = 2 * Integer.BYTES;
+    private static final long BYTES_MAX = 256 << 20;
+    private static final int BLOCKS_MAX = 100_000;
+
+    /** The bytes that a pack needs for each block, in addition to the block. */
+    static final int OVERHEAD_BYTES = 2 * HEADER_BYTES;
+
+    /** The size of a pack without blocks. */
+    static final int EMPTY_BYTES = HEADER_BYTES + TRAILER_BYTES;
+
+    record Entry(String key, long position, int bytes) {
+        long end() {
+            return position + bytes;
+        }
+    }
+
+    /** The blocks of a pack. If its index is damaged, it may have more that cannot be found. */
+    record Listing(List<Entry> entries, boolean hasIndex) {}
+
+    private final FileChannel file;
+    private final ByteArrayOutputStream index = new ByteArrayOutputStream();
+
+    PackFile(Path temporary) throws IOException {
+        file = BackupFiles.openTemporary(temporary);
+    }
+
+    /** Returns the position of the block. */
+    long append(String key, byte[] block) throws IOException {
+        byte[] header =
+                buffer(HEADER_BYTES).put(HexFormat.of().parseHex(key)).putInt(block.length).array();
+        write(header);
+        long position = file.position();
+        write(block);
+        index.writeBytes(header);
+        return position;
+    }
+
+    boolean isFull() throws IOException {
+        return file.position() >= BYTES_MAX || index.size() >= BLOCKS_MAX * HEADER_BYTES;
+    }
+
+    /** Writes the index, and syncs the file. */
+    void finish() throws IOException {
+        byte[] headers = index.toByteArray();
+        write(
+                buffer(headers.length + EMPTY_BYTES)
+                        .put(HEADER_BYTES, headers)
+                        .position(HEADER_BYTES + headers.length)
+                        .putInt(headers.length / HEADER_BYTES)
+                        .putInt(checksumOf(ByteBuffer.wrap(headers)))
+                        .array());
+        file.force(true);
+    }
+
+    private void write(byte[] bytes) throws IOException {
+        for (ByteBuffer rest = ByteBuffer.wrap(bytes); rest.hasRemaining(); ) {
+            file.write(rest);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+
+    static Listing list(Path pack) throws IOException {
+        try (var file = new RandomAccessFile(pack.toFile(), "r")) {
+            List<Entry> indexed = readIndex(file);
+            return indexed.isEmpty()
+                    ? new Listing(readHeaders(file), false)
+                    : new Listing(indexed, true);
+        }
+    }
+
+    /** Returns nothing if the index is damaged. */
+    private static List<Entry> readIndex(RandomAccessFile file) throws IOException {
+        long end = file.length() - TRAILER_BYTES;
+        if (end < 0) {
+            return List.of();
+        }
+        ByteBuffer trailer = read(file, end, TRAILER_BYTES);
+        int count = trailer.getInt();
+        if (count < 0 || count > BLOCKS_MAX || count > end / HEADER_BYTES) {
+            return List.of();
+        }
+        int bytes = count * HEADER_BYTES;
+        ByteBuffer headers = read(file, end - bytes, bytes);
+        var entries = new ArrayList<Entry>();
+        if (trailer.getInt() == checksumOf(headers.duplicate())) {
+            for (long at = 0; headers.hasRemaining(); at = entries.get(entries.size() - 1).end()) {
+                entries.add(entryAt(at, headers));
+            }
+        }
+        return entries.isEmpty() || entries.get(count - 1).end() + HEADER_BYTES + bytes == end
+                ? entries
+                : List.of();
+    }
+
+    private static List<Entry> readHeaders(RandomAccessFile file) throws IOException {
+        var entries = new ArrayList<Entry>();
+        for (long at = 0; at + HEADER_BYTES <= file.length(); ) {
+            Entry entry = entryAt(at, read(file, at, HEADER_BYTES));
+            if (entry.bytes() <= 0 || entry.end() > file.length()) {
+                break;
+            }
+            entries.add(entry);
+            at = entry.end();
+        }
+        return entries;
+    }
+
+    private static Entry entryAt(long position, ByteBuffer header) {
+        var key = new byte[KEY_BYTES];
+        header.get(key);
+        return new Entry(HexFormat.of().formatHex(key), position + HEADER_BYTES, header.getInt());
+    }
+
+    private static ByteBuffer read(RandomAccessFile file, long position, int bytes)
+            throws IOException {
+        var content = new byte[bytes];
+        file.seek(position);
+        file.readFully(content);
+        return ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    private static ByteBuffer buffer(int bytes) {
+        return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    private static int checksumOf(ByteBuffer bytes) {
+        var checksum = new CRC32C();
+        checksum.update(bytes);
+        return (int) checksum.getValue();
+    }
+}

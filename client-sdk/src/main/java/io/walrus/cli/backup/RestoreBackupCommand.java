@@ -1,0 +1,171 @@
+package io.walrus.cli.backup;
+
+import io.walrus.cli.backup.BackupManifest.Part;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.FrameLimit;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.protocol.Command;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus restore DIR}: fills an empty cluster from a snapshot, or adds topics from one. */
+@CommandLine.Command(
+        name = "restore",
+        description = "Restore a whole backup into an empty cluster, or single topics into any.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "The cluster may have any number of nodes. The backup is verified before anything changes, and its topics appear together at the end. If the restore is interrupted, run the same command again to resume it.",
+            "",
+            "With --topic, the cluster stays in use, and no existing topic is changed. Such a topic has its entries, settings, cursors and groups. The committed offsets of Kafka groups are not restored, and earlier dead letters cannot be redriven.",
+            "",
+            "A token needs the admin right on all topics."
+        })
+@SuppressWarnings("NullAway.Init")
+public // picocli sets the fields.
+final class RestoreBackupCommand implements Runnable {
+
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "DIR",
+            description = "The directory that 'walrus backup' wrote.")
+    private @Nullable Path dir;
+
+    @Option(
+            names = "--snapshot",
+            paramLabel = "N",
+            description =
+                    "The snapshot to restore. The default is the newest one, or with --topic the newest one that has the topics.")
+    private @Nullable Integer number;
+
+    @Option(
+            names = "--topic",
+            paramLabel = "TOPIC",
+            description = "Restore only this topic. The option may be repeated.")
+    private @Nullable List<String> topics;
+
+    @Option(
+            names = "--as",
+            paramLabel = "NAME",
+            description = "Give the topic a new name. This requires exactly one --topic.")
+    private @Nullable String newName;
+
+    @Option(
+            names = "--keep-all",
+            description =
+                    "Turn retention off for the topics, so that an age limit does not remove their old entries at once. This requires --topic.")
+    private boolean keepsAll;
+
+    @Option(
+            names = "--abort",
+            description =
+                    "Abandon the cluster's unfinished restore, and delete what it has copied.")
+    private boolean aborts;
+
+    @Override
+    public void run() {
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        RestoredTopics chosen = chosenTopics();
+        if (aborts) {
+            abort(root);
+        } else if (dir == null) {
+            throw new CommandLine.MissingParameterException(
+                    spec.commandLine(),
+                    spec.positionalParameters().get(0),
+                    "Missing required parameter: 'DIR'");
+        } else {
+            restore(root, dir, chosen);
+        }
+    }
+
+    private RestoredTopics chosenTopics() {
+        CommandLine command = spec.commandLine();
+        List<String> given = Objects.requireNonNullElse(topics, List.of());
+        if (newName != null && given.size() != 1) {
+            throw new CommandLine.ParameterException(
+                    command, "--as requires exactly one --topic, got " + given.size());
+        }
+        if (keepsAll && given.isEmpty()) {
+            throw new CommandLine.ParameterException(command, "--keep-all requires --topic");
+        }
+        var names = new TreeMap<String, String>();
+        for (String topic : given) {
+            String name = WalrusCommand.topic(command, Objects.requireNonNullElse(newName, topic));
+            if (BackupManifest.isInternal(name)) {
+                throw new CommandLine.ParameterException(
+                        command, name + " is reserved for the state of groups; use another name");
+            }
+            names.put(WalrusCommand.topic(command, topic), name);
+        }
+        return new RestoredTopics(names, keepsAll);
+    }
+
+    private void abort(WalrusCommand root) {
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        FrameLimit limit = FrameLimit.of(connection.call(new Command.Hello()));
+        try (var calls = new BackupCalls(connection, limit)) {
+            root.writeLine(
+                    RestoreRun.abort(calls)
+                            ? "Aborted the restore. The nodes delete what it had copied."
+                            : "The cluster has no unfinished restore.");
+        }
+    }
+
+    private void restore(WalrusCommand root, Path from, RestoredTopics chosen) {
+        try (var directory = BackupDirectory.forReading(from)) {
+            ServerConnection connection = root.connect(spec.commandLine(), server);
+            FrameLimit limit = FrameLimit.of(connection.call(new Command.Hello()));
+            try (var calls = new BackupCalls(connection, limit)) {
+                report(
+                        root,
+                        new RestoreRun(calls, limit, directory, chosen, root.streams())
+                                .run(number == null ? OptionalInt.empty() : OptionalInt.of(number)),
+                        chosen);
+            }
+        } catch (IOException failure) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "cannot read %s: %s; run the same command again to resume"
+                            .formatted(from, BackupFiles.reason(failure)));
+        }
+    }
+
+    private static void report(WalrusCommand root, BackupManifest restored, RestoredTopics chosen) {
+        if (chosen.isWholeCluster()) {
+            root.writeLine(
+                    "Restored the backup of %s: %s."
+                            .formatted(restored.time(), restored.summary()));
+        } else {
+            root.writeLine(
+                    "Restored %s from snapshot %d of %s: %s."
+                            .formatted(
+                                    String.join(", ", chosen.names().values()),
+                                    restored.number(),
+                                    restored.time(),
+                                    restored.summary()));
+            root.note(
+                    "The committed offsets of Kafka groups were not restored"
+                            + (restored.partitions().stream().anyMatch(Part::isInternal)
+                                    ? ", and dead letters from before the restore cannot be redriven."
+                                    : "."));
+        }
+        CreateBackupCommand.warnOfLostSegments(root, restored);
+    }
+}

@@ -1,0 +1,368 @@
+package io.walrus.cli.backup;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.CliStreams;
+import io.walrus.cli.backup.BackupManifest.Part;
+import io.walrus.cli.backup.BackupManifest.Segment;
+import io.walrus.cli.connection.FrameLimit;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.output.Progress;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * One run of {@code walrus restore}. It loads the segments, stages the partitions, and then has the
+ * cluster publish all of them at once. Every step may be repeated, so a run after an interruption
+ * starts again and skips the entries that the nodes already have.
+ */
+final class RestoreRun {
+
+    /** Keeps a step well below the size limit of a metadata command. */
+    private static final int STAGED_SEGMENTS_MAX = 500;
+
+    /** Limits the memory that a node needs for one request. */
+    private static final int LOADED_ENTRIES_MAX = 10_000;
+
+    /** How often a segment may have to start over, because its replicas changed or failed. */
+    private static final int REWINDS_MAX = 10;
+
+    /** The key in a reply to CATALOG. An earlier release lacks it, and otherwise it may be null. */
+    private static final String RESTORING_TOPICS = "restoring_topics";
+
+    private final BackupCalls calls;
+    private final FrameLimit limit;
+    private final BackupDirectory directory;
+    private final BlockStore store;
+    private final RestoredTopics topics;
+    private final CliStreams streams;
+
+    /** Lets one thread at a time send an entry beyond the frame limit. */
+    private final Object largeLoads = new Object();
+
+    private String restoreId = "";
+
+    RestoreRun(
+            BackupCalls calls,
+            FrameLimit limit,
+            BackupDirectory directory,
+            RestoredTopics topics,
+            CliStreams streams)
+            throws IOException {
+        this.calls = calls;
+        this.limit = limit;
+        this.directory = directory;
+        this.store = directory.blocks();
+        this.topics = topics;
+        this.streams = streams;
+    }
+
+    /** Returns the part of the snapshot that was restored. */
+    BackupManifest run(OptionalInt number) throws IOException {
+        JsonObject catalog = calls.json(new BackupCommand.Catalog(0));
+        BackupManifest snapshot =
+                number.isPresent() ? directory.snapshot(number.getAsInt()) : choose(catalog);
+        if (!topics.areIn(snapshot)) {
+            var lacking = new TreeSet<>(topics.names().keySet());
+            lacking.removeAll(snapshot.topics());
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "snapshot %d has no topic %s; omit --snapshot to use the newest snapshot that has it"
+                            .formatted(snapshot.number(), lacking.first()));
+        }
+        restoreId = topics.restoreId(snapshot);
+        checkTarget(catalog);
+        BackupManifest selected = topics.select(snapshot);
+        checkFits(new BackupCheck(directory, streams).verify(selected));
+        List<Part> parts = begin(selected);
+        try {
+            loadAll(parts);
+            calls.forEach(parts, this::stage);
+            finish(parts);
+        } catch (CliFailure failure) {
+            throw new CliFailure(
+                    failure.exitCode(),
+                    failure.getMessage()
+                            + ". The restore is unfinished; run the same command again to resume it, or 'walrus restore --abort' to abandon it");
+        }
+        return selected;
+    }
+
+    /** Abandons the unfinished restore, and returns whether there was one. */
+    static boolean abort(BackupCalls calls) {
+        JsonObject catalog = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
+        Optional<String> pending = pendingIn(catalog);
+        if (pending.isPresent() && !catalog.containsKey(RESTORING_TOPICS)) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "a node runs an earlier release, which cannot abort a restore; upgrade all nodes, or start them again with empty data directories");
+        }
+        pending.ifPresent(id -> calls.call(step(id, "abort", new JsonObject())));
+        return pending.isPresent();
+    }
+
+    private static Optional<String> pendingIn(JsonObject catalog) {
+        return Optional.ofNullable(catalog.getString("restoring"))
+                .or(
+                        () ->
+                                Optional.ofNullable(catalog.getJsonObject(RESTORING_TOPICS))
+                                        .map(pending -> pending.getString("backup")));
+    }
+
+    /**
+     * Returns the snapshot of the unfinished restore, since a backup may have run in the meantime.
+     * Otherwise it returns the newest that has the topics, but never skips a damaged one.
+     */
+    private BackupManifest choose(JsonObject catalog) throws IOException {
+        Optional<String> pending = pendingIn(catalog);
+        if (pending.isPresent()) {
+            Optional<BackupManifest> resumed =
+                    directory.newest(one -> topics.restoreId(one).equals(pending.get()));
+            if (resumed.isPresent()) {
+                return resumed.get();
+            }
+        }
+        for (int number : directory.numbers().descendingSet()) {
+            Optional<BackupManifest> snapshot = directory.intactSnapshot(number);
+            if (snapshot.isEmpty()) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "%s %s; choose another snapshot with --snapshot"
+                                .formatted(directory.fileOf(number), BackupManifest.DAMAGED));
+            } else if (topics.areIn(snapshot.get())) {
+                return snapshot.get();
+            }
+        }
+        throw new CliFailure(
+                ExitCode.REFUSED,
+                "no snapshot has %s; 'walrus snapshot list %s -o json' shows the topics of each"
+                        .formatted(String.join(" and ", topics.names().keySet()), directory));
+    }
+
+    private void checkTarget(JsonObject catalog) {
+        JsonArray existing = catalog.getJsonArray("partitions");
+        if (topics.isWholeCluster() && !existing.isEmpty()) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "a restore requires a cluster without topics, but this one has the topic %s; nothing was changed. To add single topics to this cluster, use --topic"
+                            .formatted(existing.getJsonObject(0).getString("name")));
+        }
+        Optional<String> pending = pendingIn(catalog);
+        if (pending.isPresent() && !pending.get().equals(restoreId)) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "the cluster has an unfinished restore of another backup or of other topics; resume it with its own command, or abandon it with 'walrus restore --abort'");
+        }
+        if (pending.isPresent()) {
+            streams.err().println("Resuming the unfinished restore.");
+        }
+        if (!topics.isWholeCluster() && !catalog.containsKey(RESTORING_TOPICS)) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "a node runs an earlier release, which cannot restore single topics; upgrade all nodes of the cluster");
+        }
+        for (JsonObject partition : calls.partitions()) {
+            String name = partition.getString("name");
+            if (topics.names().containsValue(name)) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "the cluster already has the topic %s, so nothing was changed; restore it under another name with --as, or delete it first"
+                                .formatted(name));
+            }
+        }
+    }
+
+    /** Returns the partitions with the names and ids that they get in the cluster. */
+    private List<Part> begin(BackupManifest selected) {
+        var fields = JsonObject.of("partitions", selected.partitions().size());
+        if (topics.isWholeCluster()) {
+            calls.call(step("begin", fields.put("cluster", selected.cluster())));
+            return selected.partitions();
+        }
+        calls.call(
+                step(
+                        "begin-topics",
+                        fields.put("topics", new JsonArray(List.copyOf(topics.names().values())))));
+        JsonObject catalog = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
+        if (!pendingIn(catalog).equals(Optional.of(restoreId))) {
+            throw new CliFailure(
+                    ExitCode.REFUSED, "another command has aborted or finished this restore");
+        }
+        return topics.renamed(
+                selected.partitions(), catalog.getJsonObject(RESTORING_TOPICS).getLong("first_id"));
+    }
+
+    private void checkFits(int entryBytes) {
+        if (!limit.admitsStored(entryBytes)) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "the backup has an entry of %d bytes, but the nodes accept requests of only %d; restart them with a higher frameBytesMax"
+                            .formatted(entryBytes, limit.bytesMax()));
+        }
+    }
+
+    private BackupCommand.Restore step(String step, JsonObject fields) {
+        return step(restoreId, step, fields);
+    }
+
+    private static BackupCommand.Restore step(String id, String step, JsonObject fields) {
+        return new BackupCommand.Restore(fields.put("step", step).put("backup", id).toBuffer());
+    }
+
+    private void loadAll(List<Part> parts) throws IOException {
+        List<Map.Entry<Part, Segment>> segments =
+                parts.stream()
+                        .flatMap(
+                                part ->
+                                        part.segments().stream()
+                                                .filter(
+                                                        segment ->
+                                                                !part.blocksOf(segment).isEmpty())
+                                                .map(segment -> Map.entry(part, segment)))
+                        .toList();
+        try (var progress =
+                Progress.ofEntries(
+                        streams, "restore", parts.stream().mapToLong(Part::entries).sum())) {
+            calls.forEach(segments, one -> load(one.getKey(), one.getValue(), progress));
+        }
+    }
+
+    /**
+     * Each reply says where to continue, which is further on in a resumed restore and further back
+     * after a failure.
+     */
+    private void load(Part part, Segment segment, Progress progress) throws IOException {
+        var reader = new SegmentCursor(part.blocksByOffset(segment));
+        int replicas = part.snapshot().getJsonObject("settings").getInteger("replicas");
+        long offset = 0;
+        int rewinds = 0;
+        while (offset < segment.count()) {
+            JsonObject reply =
+                    send(
+                            new BackupCommand.Load(
+                                    part.name(),
+                                    part.id(),
+                                    replicas,
+                                    segment.number(),
+                                    segment.count(),
+                                    offset,
+                                    reader.batchAt(offset)));
+            long stored = reply.getLong("stored");
+            if (stored > segment.count() || (stored <= offset && ++rewinds > REWINDS_MAX)) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "expected the nodes to store %d entries of %s, but they have %d; check 'walrus cluster health'"
+                                .formatted(segment.count(), part.describe(segment), stored));
+            }
+            progress.step(stored - offset);
+            offset = stored;
+            segment.json()
+                    .put("holders", reply.getJsonArray("holders"))
+                    .put("size", reply.getJsonObject("size"));
+        }
+    }
+
+    /** A few of the largest entries at once would exceed what a client may have in flight. */
+    private JsonObject send(BackupCommand.Load load) {
+        if (load.entryBytes() <= limit.bytesMax()) {
+            return calls.json(load);
+        }
+        synchronized (largeLoads) {
+            return calls.json(load);
+        }
+    }
+
+    /** Reads the entries of one segment, and holds one block at a time. */
+    private final class SegmentCursor {
+        private final NavigableMap<Long, BackupBlock> byOffset;
+        private long loadedOffset = -1;
+        private List<Buffer> loaded = List.of();
+
+        SegmentCursor(NavigableMap<Long, BackupBlock> byOffset) {
+            this.byOffset = byOffset;
+        }
+
+        /** Returns as many entries of one block as fit into a request, and at least one. */
+        List<Buffer> batchAt(long offset) throws IOException {
+            Map.Entry<Long, BackupBlock> block =
+                    Objects.requireNonNull(byOffset.floorEntry(offset));
+            if (block.getKey() != loadedOffset) {
+                loaded = store.read(block.getValue());
+                loadedOffset = block.getKey();
+            }
+            int from = (int) (offset - loadedOffset);
+            int to = from;
+            long bytes = 0;
+            for (; to < loaded.size() && to - from < LOADED_ENTRIES_MAX; to++) {
+                bytes += Integer.BYTES + loaded.get(to).length();
+                if (to > from && bytes > limit.batchBytesMax()) {
+                    break;
+                }
+            }
+            return loaded.subList(from, to);
+        }
+    }
+
+    /**
+     * Each step starts with the last segment of the one before, which that step may have left open.
+     */
+    private void stage(Part part) {
+        List<Segment> segments = part.segments();
+        long baseOffset = part.snapshot().getLong("base_offset");
+        for (int from = 0; from < segments.size(); from += STAGED_SEGMENTS_MAX) {
+            List<Segment> some =
+                    segments.subList(
+                            from, Math.min(segments.size(), from + STAGED_SEGMENTS_MAX + 1));
+            JsonObject snapshot =
+                    new JsonObject(new LinkedHashMap<>(part.snapshot().getMap()))
+                            .put("base_offset", baseOffset)
+                            .put(
+                                    "segments",
+                                    new JsonArray(some.stream().map(Segment::json).toList()));
+            calls.call(step("stage", JsonObject.of("snapshot", snapshot)));
+            baseOffset += some.stream().limit(STAGED_SEGMENTS_MAX).mapToLong(Segment::count).sum();
+        }
+    }
+
+    /** A repeated request is refused if the first one succeeded, so the cluster's state decides. */
+    private void finish(List<Part> parts) {
+        long lost =
+                parts.stream()
+                        .flatMap(part -> part.segments().stream())
+                        .filter(segment -> segment.isLost() && segment.count() > 0)
+                        .count();
+        Reply reply =
+                calls.ask(
+                        step(
+                                "finish",
+                                JsonObject.of("partitions", parts.size(), "lost_segments", lost)),
+                        Set.of(ErrorCode.BAD_REQUEST));
+        if (reply instanceof Reply.Err err && !isPublished(parts)) {
+            throw ServerConnection.refused(err);
+        }
+    }
+
+    /** A restore that is no longer pending may also have been aborted. */
+    private boolean isPublished(List<Part> parts) {
+        long firstId = parts.stream().mapToLong(Part::id).min().orElse(Long.MAX_VALUE);
+        JsonObject catalog = calls.json(new BackupCommand.Catalog(firstId - 1));
+        JsonArray found = catalog.getJsonArray("partitions");
+        return parts.isEmpty()
+                ? pendingIn(catalog).isEmpty()
+                : !found.isEmpty() && found.getJsonObject(0).getLong("id") == firstId;
+    }
+}

@@ -1,0 +1,99 @@
+package io.walrus.cli.backup;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.backup.BackupManifest.Part;
+import io.walrus.protocol.EntriesDigest;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Retention;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.stream.Collectors;
+
+/**
+ * The topics that a restore adds to a cluster that is in use.
+ *
+ * @param names the new name of each topic, by its name in the snapshot; empty for a restore of the
+ *     whole cluster
+ * @param keepsAll whether the topics keep everything, instead of following their retention rules
+ */
+record RestoredTopics(SortedMap<String, String> names, boolean keepsAll) {
+
+    boolean isWholeCluster() {
+        return names.isEmpty();
+    }
+
+    boolean areIn(BackupManifest snapshot) {
+        return snapshot.topics().containsAll(names.keySet());
+    }
+
+    /** Identifies the restore, so that only the same snapshot and names can resume it. */
+    String restoreId(BackupManifest snapshot) {
+        return isWholeCluster()
+                ? snapshot.id()
+                : snapshot.id()
+                        + "/"
+                        + EntriesDigest.ofEncoded(Buffer.buffer(names.toString()).getBytes());
+    }
+
+    /** Returns the snapshot with only the partitions of these topics, and their groups. */
+    BackupManifest select(BackupManifest snapshot) {
+        if (isWholeCluster()) {
+            return snapshot;
+        }
+        Set<Long> ids =
+                snapshot.partitions().stream()
+                        .filter(part -> !part.isInternal() && names.containsKey(part.topic()))
+                        .map(Part::id)
+                        .collect(Collectors.toSet());
+        return snapshot.withPartitions(
+                snapshot.partitions().stream()
+                        .filter(
+                                part ->
+                                        ids.contains(
+                                                part.group()
+                                                        .map(BackupManifest.Group::partitionId)
+                                                        .orElse(part.id())))
+                        .sorted(Comparator.comparingLong(Part::id))
+                        .toList());
+    }
+
+    /**
+     * Gives the selected partitions their new names, and consecutive ids. The ids keep their order,
+     * because it decides which groups an added partition inherits.
+     */
+    List<Part> renamed(List<Part> selected, long firstId) {
+        var ids = new HashMap<Long, Long>();
+        selected.forEach(part -> ids.put(part.id(), firstId + ids.size()));
+        var renamed = new ArrayList<Part>();
+        for (Part part : selected) {
+            String name =
+                    part.group()
+                            .map(
+                                    group ->
+                                            group.topicFor(
+                                                    Objects.requireNonNull(
+                                                            ids.get(group.partitionId()))))
+                            .orElseGet(() -> newName(part));
+            JsonObject snapshot =
+                    part.snapshot().copy().put("name", name).put("id", ids.get(part.id()));
+            if (keepsAll && !part.isInternal()) {
+                snapshot.getJsonObject("settings").put("retention", Retention.EVERYTHING.word());
+            }
+            renamed.add(new Part(snapshot, part.blocks()));
+        }
+        return renamed;
+    }
+
+    private String newName(Part part) {
+        return new Partition(
+                        Objects.requireNonNull(names.get(part.topic())),
+                        Partition.of(part.name()).index())
+                .storedName();
+    }
+}

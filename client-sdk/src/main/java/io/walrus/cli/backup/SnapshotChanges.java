@@ -1,0 +1,93 @@
+package io.walrus.cli.backup;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.backup.BackupManifest.Part;
+import io.walrus.cli.backup.BackupManifest.Segment;
+import io.walrus.cli.output.EntryWriter;
+import io.walrus.protocol.Partition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Finds what a snapshot lacks of the previous one, for a reason other than retention. */
+final class SnapshotChanges {
+
+    private SnapshotChanges() {}
+
+    /** Returns a description of each loss, such as "the topic orders". */
+    static List<String> losses(BackupManifest before, BackupManifest after) {
+        Map<Long, Part> earlier = before.partitionsById();
+        Map<Long, Part> now = after.partitionsById();
+        var losses = new ArrayList<String>();
+        var deleted = new TreeMap<String, Long>();
+        for (Part old : before.partitions()) {
+            Optional<Part> same = Optional.ofNullable(now.get(old.id())).filter(old::isSameAs);
+            if (old.isInternal()) {
+                // The state of a group replaces its own entries all the time.
+                old.group()
+                        .filter(group -> same.isEmpty() && now.containsKey(group.partitionId()))
+                        .ifPresent(
+                                group ->
+                                        Optional.ofNullable(earlier.get(group.partitionId()))
+                                                .map(Part::name)
+                                                .filter(name -> Partition.of(name).index() == 0)
+                                                .map(
+                                                        name ->
+                                                                "the group "
+                                                                        + group.name()
+                                                                        + " of "
+                                                                        + name)
+                                                .ifPresent(losses::add));
+            } else if (same.isPresent()) {
+                addEntries(old, same.get(), losses);
+            } else {
+                deleted.merge(old.topic(), old.entries(), Long::sum);
+            }
+        }
+        deleted.forEach(
+                (topic, entries) ->
+                        losses.add(
+                                "%s of %s"
+                                        .formatted(
+                                                EntryWriter.counted(entries),
+                                                after.topics().contains(topic)
+                                                        ? "an earlier topic named " + topic
+                                                        : "the topic "
+                                                                + topic
+                                                                + ", which no longer exists")));
+        return losses;
+    }
+
+    private static void addEntries(Part old, Part now, List<String> losses) {
+        int firstKept = now.segments().get(0).number();
+        long differing = 0;
+        long end = old.snapshot().getLong("base_offset");
+        for (Segment segment : old.segments()) {
+            end += segment.count();
+            if (segment.number() >= firstKept) {
+                differing +=
+                        BackupBlock.entriesIn(old.blocksOf(segment))
+                                - BackupBlock.entriesIn(now.sharedBlocks(old, segment));
+            }
+        }
+        if (differing > 0) {
+            losses.add(
+                    "up to %s of %s, which the cluster has lost or replaced"
+                            .formatted(EntryWriter.counted(differing), old.name()));
+        }
+        long trimmed =
+                Math.min(end, trimOffset(now))
+                        - Math.max(old.snapshot().getLong("base_offset"), trimOffset(old));
+        if (trimmed > 0) {
+            losses.add(
+                    "%s of %s, which a trim or purge has removed"
+                            .formatted(EntryWriter.counted(trimmed), old.name()));
+        }
+    }
+
+    private static long trimOffset(Part part) {
+        return part.snapshot().getJsonObject("trim", JsonObject.of()).getLong("topic_offset", 0L);
+    }
+}

@@ -1,0 +1,241 @@
+package io.walrus.cli.backup;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.input.DurationConverter;
+import io.walrus.cli.input.Limits;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.output.FormatOption;
+import io.walrus.cli.output.OutputFormat;
+import io.walrus.cli.output.TextTable;
+import io.walrus.text.ByteSize;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code walrus snapshot}: lists and deletes the snapshots of a backup. These are not subcommands
+ * of {@code walrus backup}, whose first argument may be any directory name.
+ */
+@CommandLine.Command(
+        name = "snapshot",
+        description = "List, prune and delete the snapshots in a backup directory.",
+        mixinStandardHelpOptions = true,
+        subcommands = {
+            SnapshotCommand.ListSnapshots.class,
+            SnapshotCommand.Prune.class,
+            SnapshotCommand.Delete.class
+        })
+@SuppressWarnings("NullAway.Init")
+public // picocli sets the fields.
+final class SnapshotCommand implements Runnable {
+
+    private static final String DIR = "The directory that 'walrus backup' wrote.";
+
+    @Spec private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw WalrusCommand.subcommandMissing(spec);
+    }
+
+    @CommandLine.Command(
+            name = "list",
+            description = "List the snapshots, oldest first. This needs no cluster.",
+            mixinStandardHelpOptions = true)
+    static final class ListSnapshots implements Runnable {
+
+        @Spec private CommandSpec spec;
+        @Mixin private FormatOption output;
+
+        @Parameters(paramLabel = "DIR", description = DIR)
+        private Path dir;
+
+        @Override
+        public void run() {
+            var json = new JsonArray();
+            TextTable table =
+                    new TextTable()
+                            .numbers("SNAPSHOT")
+                            .words("TIME")
+                            .numbers("TOPICS")
+                            .numbers("ENTRIES")
+                            .numbers("SIZE");
+            try (var directory = BackupDirectory.forListing(dir)) {
+                for (int number : directory.numbers()) {
+                    try {
+                        add(number, directory.intactSnapshot(number), json, table);
+                    } catch (NoSuchFileException pruned) {
+                        // Listing takes no lock.
+                    }
+                }
+            } catch (IOException failure) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "cannot read %s: %s".formatted(dir, BackupFiles.reason(failure)));
+            }
+            WalrusCommand.rootOf(spec)
+                    .writeLine(output.format() == OutputFormat.JSON ? json.encode() : table.text());
+        }
+
+        private static void add(
+                int number, Optional<BackupManifest> found, JsonArray json, TextTable table) {
+            var row = new JsonObject().put("snapshot", number).put("damaged", found.isEmpty());
+            json.add(row);
+            if (found.isEmpty()) {
+                table.row(number, "damaged", "-", "-", "-");
+                return;
+            }
+            BackupManifest one = found.get();
+            row.put("time", one.time().toString())
+                    .put("cluster_id", one.clusterId())
+                    .put("topics", new JsonArray(List.copyOf(one.topics())))
+                    .put("entries", one.entries())
+                    .put("bytes", one.bytes());
+            table.row(
+                    number,
+                    one.time(),
+                    one.topics().size(),
+                    one.entries(),
+                    ByteSize.text(one.bytes()));
+        }
+    }
+
+    /** What the commands that delete snapshots have in common. */
+    abstract static class Deletion implements Runnable {
+
+        @Spec CommandSpec spec;
+
+        @Parameters(index = "0", paramLabel = "DIR", description = DIR)
+        private Path dir;
+
+        @Option(names = "--dry-run", description = "Only show what would be deleted.")
+        private boolean isDryRun;
+
+        @Option(
+                names = "--yes",
+                description =
+                        "Confirm the deletion, which cannot be undone. This option is required without --dry-run.")
+        private boolean isMeant;
+
+        void checkOptions() {}
+
+        abstract List<Integer> choose(PruneRun run) throws IOException;
+
+        @Override
+        public void run() {
+            checkOptions();
+            if (!isMeant && !isDryRun) {
+                throw new CommandLine.ParameterException(
+                        spec.commandLine(),
+                        "this permanently deletes snapshots; add --dry-run to see which, or --yes to confirm");
+            }
+            try (var directory =
+                    isDryRun ? BackupDirectory.forReading(dir) : BackupDirectory.forPruning(dir)) {
+                var run = new PruneRun(directory);
+                List<Integer> numbers = choose(run);
+                int kept = directory.numbers().size() - numbers.size();
+                long freed = run.delete(numbers, isDryRun);
+                WalrusCommand.rootOf(spec)
+                        .writeLine(
+                                (isDryRun
+                                                ? "Would delete %s, keep %d and free %s."
+                                                : "Deleted %s, kept %d and freed %s.")
+                                        .formatted(
+                                                BackupManifest.named(numbers),
+                                                kept,
+                                                ByteSize.text(freed)));
+            } catch (IOException failure) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "cannot prune %s: %s; the remaining snapshots are still usable"
+                                .formatted(dir, BackupFiles.reason(failure)));
+            }
+        }
+    }
+
+    @CommandLine.Command(
+            name = "prune",
+            description = "Delete old snapshots, and the data that only they use.",
+            mixinStandardHelpOptions = true,
+            footer = {
+                "",
+                "A snapshot is kept if either option keeps it. The newest one is always kept."
+            })
+    static final class Prune extends Deletion {
+
+        @Option(
+                names = "--keep-last",
+                paramLabel = "N",
+                description = "Keep the newest N snapshots.")
+        private @Nullable Integer count;
+
+        @Option(
+                names = "--keep-within",
+                paramLabel = "AGE",
+                converter = DurationConverter.class,
+                description = "Keep the snapshots that are at most this old, such as 30d.")
+        private @Nullable Duration age;
+
+        @Override
+        void checkOptions() {
+            if (count == null && age == null) {
+                throw new CommandLine.ParameterException(
+                        spec.commandLine(),
+                        "specify what to keep, with --keep-last N, --keep-within AGE or both");
+            }
+            if (count != null) {
+                Limits.check(spec.commandLine(), "--keep-last", count, 1, Integer.MAX_VALUE);
+            }
+            // Someone who types 30 means days, but a number alone is read as seconds.
+            var typed = spec.findOption("--keep-within").originalStringValues();
+            if (age != null && typed.get(typed.size() - 1).matches("[0-9]+")) {
+                throw new CommandLine.ParameterException(
+                        spec.commandLine(),
+                        "--keep-within requires a unit, such as 30d or 12h, got "
+                                + typed.get(typed.size() - 1));
+            }
+        }
+
+        @Override
+        List<Integer> choose(PruneRun run) throws IOException {
+            return run.expired(
+                    Objects.requireNonNullElse(count, 1),
+                    Objects.requireNonNullElse(age, Duration.ZERO),
+                    Instant.now());
+        }
+    }
+
+    @CommandLine.Command(
+            name = "delete",
+            description = "Delete the given snapshots, and the data that only they use.",
+            mixinStandardHelpOptions = true)
+    static final class Delete extends Deletion {
+
+        @Parameters(
+                index = "1..*",
+                arity = "1..*",
+                paramLabel = "SNAPSHOT",
+                description = "The numbers of the snapshots. At least one snapshot must remain.")
+        private List<Integer> numbers;
+
+        @Override
+        List<Integer> choose(PruneRun run) {
+            return numbers.stream().distinct().sorted().toList();
+        }
+    }
+}

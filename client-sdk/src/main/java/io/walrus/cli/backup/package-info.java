@@ -1,0 +1,6 @@
+/**
+ * The commands for backups, snapshots and restores, and the files of a backup directory.
+ *
+ * <p>This package is internal and can change in any release.
+ */
+package io.walrus.cli.backup;

@@ -1,0 +1,104 @@
+package io.walrus.cli.bench;
+
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
+import io.walrus.cli.input.Limits;
+import io.walrus.cli.load.LoadOptions;
+import io.walrus.cli.load.ReadBack;
+import io.walrus.client.Place;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.FrameParser;
+import io.walrus.protocol.Partition;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus bench put TOPIC}. */
+@CommandLine.Command(
+        name = "put",
+        description = "Measure how fast entries are appended to a topic.",
+        mixinStandardHelpOptions = true,
+        footer = {"", "The exit code is 1 if a request fails or --verify finds a problem."})
+final class BenchPutCommand implements Callable<Integer> {
+
+    private static final int VERIFIED_BYTES_MIN = 20;
+
+    @ParentCommand private BenchCommand group;
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private BenchOptions bench;
+
+    @Parameters(
+            paramLabel = "TOPIC",
+            description =
+                    "The topic to write to, which is created if necessary. Avoid topics that hold real data.")
+    private String topic;
+
+    @Option(
+            names = "--size",
+            paramLabel = "BYTES",
+            defaultValue = "1024",
+            description = "Size of each entry. Default: 1024.")
+    private int size;
+
+    @Option(
+            names = "--verify",
+            description =
+                    "Read the entries back, and check that no acknowledged entry is lost, duplicated or out of order.")
+    private boolean isVerified;
+
+    @Override
+    public Integer call() {
+        CommandLine command = spec.commandLine();
+        Limits.check(
+                command,
+                isVerified ? "--size with --verify" : "--size",
+                size,
+                isVerified ? VERIFIED_BYTES_MIN : 0,
+                FrameParser.FRAME_BYTES_MAX);
+        LoadOptions load = bench.load(command, topic, size, 1, isVerified);
+        ServerConnection connection = group.root().connect(command, server);
+        connection.call(new Command.Register(Partition.of(load.topic()).topic()));
+        Map<String, Place> starts = new LinkedHashMap<>();
+        if (isVerified) {
+            TopicStates.pipelined(
+                    TopicPartitions.of(connection, load.topic()).names(),
+                    connection.client()::end,
+                    starts::put);
+        }
+        try (BenchRun run =
+                new BenchRun(
+                        group.root(), group.root().clientOptions(command, server), load, "put")) {
+            BenchReport report = new BenchReport("puts", run.measure(), load);
+            if (isVerified && run.load().isStopped()) {
+                group.root().note("Skipping verification because the benchmark was interrupted.");
+            } else if (isVerified) {
+                group.root()
+                        .note(
+                                starts.size() == 1
+                                        ? "Verifying the entries, starting at "
+                                                + starts.get(load.topic())
+                                        : "Verifying the entries of "
+                                                + starts.size()
+                                                + " partitions");
+                report.add(
+                        "read back",
+                        ServerConnection.await(
+                                ReadBack.run(connection.client(), starts, run.load().account())));
+            }
+            group.root()
+                    .writeLine(
+                            report.text(bench.format(), group.root().streams().outShowsBlocks()));
+            return report.exitCode(group.root());
+        }
+    }
+}

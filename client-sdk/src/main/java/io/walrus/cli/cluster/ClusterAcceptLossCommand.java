@@ -1,0 +1,157 @@
+package io.walrus.cli.cluster;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.Confirmation;
+import io.walrus.cli.output.EntryWriter;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.protocol.LossCommand;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus cluster accept-loss [TOPIC]}. */
+@CommandLine.Command(
+        name = "accept-loss",
+        description =
+                "Give up the segments that no node can supply, so that their topics and groups work again.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "A dead node that is still a member may return, so its segments are not missing. Give them up with 'walrus node remove --force'."
+        })
+final class ClusterAcceptLossCommand implements Runnable {
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "TOPIC",
+            description =
+                    "A topic, or one of its partitions, as in orders@2. Its groups are included. Default: all topics, and Kafka's committed offsets.")
+    private @Nullable String topic;
+
+    @Option(
+            names = "--dry-run",
+            description = "Show what would be given up, without changing anything.")
+    private boolean isDryRun;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
+    private boolean isConfirmed;
+
+    @Override
+    public void run() {
+        CommandLine command = spec.commandLine();
+        String topics =
+                topic == null ? LossCommand.ALL : WalrusCommand.topicOrPartition(command, topic);
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        ServerConnection connection = root.connect(command, server);
+        JsonObject missing = ask(connection, new LossCommand.Missing(topics));
+        int count = missing.getInteger("count");
+        int others =
+                topic == null
+                        ? 0
+                        : ask(connection, new LossCommand.Missing(LossCommand.ALL))
+                                        .getInteger("count")
+                                - count;
+        if (count > 0) {
+            list(root, missing);
+        } else if (others <= 0) {
+            root.note(
+                    "No segment is missing. To give up the segments of a dead node, run 'walrus node remove N --force'.");
+        } else {
+            root.note("No segment of " + topic + " is missing.");
+        }
+        if (others > 0) {
+            root.note(
+                    "This leaves out %s missing from other topics, other partitions or Kafka's committed offsets; see 'walrus cluster accept-loss --dry-run'."
+                            .formatted(counted(others)));
+        }
+        if (count > 0) {
+            giveUp(root, connection, new LossCommand.GiveUp(topics, count));
+        }
+    }
+
+    private static void list(WalrusCommand root, JsonObject missing) {
+        int count = missing.getInteger("count");
+        List<JsonObject> segments =
+                missing.getJsonArray("segments").stream().map(JsonObject.class::cast).toList();
+        segments.forEach(segment -> root.writeLine(describe(segment)));
+        if (count > segments.size()) {
+            root.writeLine("and " + counted(count - segments.size()) + " more");
+        }
+    }
+
+    private void giveUp(
+            WalrusCommand root, ServerConnection connection, LossCommand.GiveUp request) {
+        if (isDryRun) {
+            root.note("This was a dry run, so nothing was given up.");
+            return;
+        }
+        confirm(root, request.segmentsMax());
+        root.note("Gave up " + counted(ask(connection, request).getInteger("count")) + ".");
+    }
+
+    private static JsonObject ask(ServerConnection connection, LossCommand request) {
+        return ServerConnection.json((Reply.Json) connection.call(request));
+    }
+
+    private void confirm(WalrusCommand root, int count) {
+        if (isConfirmed) {
+            return;
+        }
+        if (!root.streams().inIsTerminal()) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(),
+                    "nothing was changed; add --yes to give up " + counted(count));
+        }
+        if (!Confirmation.isGiven(
+                root.streams(), "This gives up " + counted(count) + " and cannot be undone.")) {
+            throw new CliFailure(ExitCode.REFUSED, "nothing was given up");
+        }
+    }
+
+    private static String describe(JsonObject segment) {
+        int partition = segment.getInteger("partition");
+        String name = segment.getString("topic") + (partition == 0 ? "" : "@" + partition);
+        int number = segment.getInteger("segment");
+        return switch (segment.getString("holds")) {
+            case "group" ->
+                    "group %s of %s, state segment %d: the group resumes from its latest remaining state, or else from the oldest entry; unless another partition has its settings, it then has no delivery limit and no order by key"
+                            .formatted(segment.getString("group"), name, number);
+            case "kafka_offsets" ->
+                    "Kafka's committed offsets, partition %d, segment %d: the affected groups of all topics resume from their latest remaining offsets, or else follow auto.offset.reset"
+                            .formatted(partition, number);
+            default -> "topic %s, segment %d: %s".formatted(name, number, consequence(segment));
+        };
+    }
+
+    private static String consequence(JsonObject segment) {
+        long entries = segment.getLong("entries", 0L);
+        if (entries > 0) {
+            return "readers skip its " + EntryWriter.counted(entries);
+        }
+        List<String> remaining =
+                segment.getJsonArray("remaining_replicas").stream().map(String::valueOf).toList();
+        String end =
+                remaining.isEmpty()
+                        ? "all its entries are lost"
+                        : "it keeps only the entries on node " + String.join(" and ", remaining);
+        return "it was not sealed, so "
+                + end
+                + "; later entries reuse the lost offsets, and 'walrus get' may repeat entries";
+    }
+
+    private static String counted(int segments) {
+        return segments + (segments == 1 ? " segment" : " segments");
+    }
+}

@@ -1,0 +1,167 @@
+package io.walrus.cli.cluster;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.Confirmation;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.output.FormatOption;
+import io.walrus.cli.output.OutputFormat;
+import io.walrus.cli.output.TextTable;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus cluster upgrade}. */
+@CommandLine.Command(
+        name = "upgrade",
+        description = "Raise the cluster's feature level, which enables the features of a release.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "Restart every node with the new version first. The upgrade needs no further restart, and it cannot be undone."
+        })
+final class ClusterUpgradeCommand implements Runnable {
+    /** The lower levels have no command of their own, and are reached by using them. */
+    private static final int TARGET_MIN = 5;
+
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private FormatOption output;
+
+    @Option(
+            names = "--to",
+            paramLabel = "LEVEL",
+            description = "The level to move to. Default: the newest.")
+    private @Nullable Integer to;
+
+    @Option(
+            names = "--dry-run",
+            description = "Show what the upgrade would do, without changing anything.")
+    private boolean isDryRun;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
+    private boolean isConfirmed;
+
+    @Override
+    public void run() {
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        FeatureLevels levels = levelsOf(connection);
+        int target = targetIn(levels);
+        boolean isJson = output.format() == OutputFormat.JSON;
+        boolean isUpgraded = false;
+        if (!isJson) {
+            root.writeLine(plan(levels, target));
+        }
+        try {
+            isUpgraded = upgrade(root, connection, levels, target);
+        } finally {
+            if (isJson) {
+                JsonObject json = levels.json().copy().put("target", target);
+                root.writeLine(json.put("upgraded", isUpgraded).encode());
+            }
+        }
+    }
+
+    private static FeatureLevels levelsOf(ServerConnection connection) {
+        Reply reply = connection.ask(new Command.Health());
+        if (reply instanceof Reply.Err err && err.code() != ErrorCode.NO_COMMAND) {
+            throw ServerConnection.refused(err);
+        }
+        HealthVerdict verdict =
+                HealthVerdict.in(reply)
+                        .orElseThrow(
+                                () ->
+                                        refused(
+                                                "this node runs an earlier release; restart every node with the new version first"));
+        return verdict.levels()
+                .orElseThrow(() -> refused("this node is starting or stopping; try again"));
+    }
+
+    private int targetIn(FeatureLevels levels) {
+        int newest = levels.current() + levels.higher().size();
+        int oldest = Math.max(TARGET_MIN, levels.current());
+        if (to == null) {
+            return newest;
+        }
+        if (to != levels.current() && (to < oldest || to > newest)) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(),
+                    "--to must be %s, got %d; the cluster is at feature level %d, which cannot be lowered"
+                            .formatted(
+                                    oldest == newest ? newest : "from " + oldest + " to " + newest,
+                                    to,
+                                    levels.current()));
+        }
+        return to;
+    }
+
+    private static String plan(FeatureLevels levels, int target) {
+        String now = "The cluster is at feature level " + levels.current();
+        if (target == levels.current()) {
+            return now + (levels.higher().isEmpty() ? ", which is the newest." : ".");
+        }
+        List<JsonObject> steps = levels.higher().subList(0, target - levels.current());
+        TextTable table = new TextTable().numbers("LEVEL").words("ENABLES");
+        steps.forEach(step -> table.row(step.getInteger("level"), step.getString("enables")));
+        var text = new StringBuilder(now + ".\n\n" + table.text() + "\n\n");
+        if (!levels.waiting().isEmpty()) {
+            text.append(levels.waiting()).append('\n');
+        }
+        text.append(
+                "The level cannot be lowered again. At level %d, no node can join with, or return to, a release before %s."
+                        .formatted(
+                                target, steps.get(steps.size() - 1).getString("oldest_release")));
+        levels.obstaclesTo(target).forEach(obstacle -> text.append('\n').append(obstacle));
+        return text.toString();
+    }
+
+    private boolean upgrade(
+            WalrusCommand root, ServerConnection connection, FeatureLevels levels, int target) {
+        if (target == levels.current()) {
+            return false;
+        }
+        if (target > levels.possible()) {
+            throw refused(
+                    "nothing was changed, because not every node supports feature level " + target);
+        }
+        if (isDryRun) {
+            root.note("This was a dry run, so nothing was changed.");
+            return false;
+        }
+        confirm(root, target);
+        connection.call(new Command.Upgrade(target));
+        root.note("The cluster is now at feature level " + target + ".");
+        return true;
+    }
+
+    private void confirm(WalrusCommand root, int target) {
+        if (isConfirmed) {
+            return;
+        }
+        if (!root.streams().inIsTerminal()) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(),
+                    "nothing was changed; add --yes to move to feature level " + target);
+        }
+        String consequence =
+                "This moves the cluster to feature level " + target + " and cannot be undone.";
+        if (!Confirmation.isGiven(root.streams(), consequence)) {
+            throw refused("nothing was changed");
+        }
+    }
+
+    private static CliFailure refused(String why) {
+        return new CliFailure(ExitCode.REFUSED, why);
+    }
+}

@@ -1,0 +1,132 @@
+package io.walrus.cli.cluster;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.cluster.ClusterHealth.NodeAnswer;
+import io.walrus.cli.cluster.HealthVerdict.Reason;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.TopicStates;
+import io.walrus.protocol.HealthCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a verdict from METRICS and STATE, for a cluster in which no node knows HEALTH. It uses the
+ * same codes as a node, but cannot see a failed log, damage or the state of groups.
+ */
+final class EarlierReleaseHealth {
+
+    private final List<Reason> reasons = new ArrayList<>();
+
+    private EarlierReleaseHealth() {}
+
+    /** The nodes that do not answer are left to the caller. */
+    static HealthVerdict of(
+            ServerConnection connection,
+            ClusterView cluster,
+            List<NodeAnswer> nodes,
+            @Nullable ReplicaView replicas) {
+        Map<String, Map<String, JsonObject>> topics =
+                TopicStates.byTopic(connection, TopicStates.names(connection));
+        Map<String, JsonObject> partitions = TopicStates.flatten(topics);
+        int visible = partitions.size();
+        partitions.putAll(TopicStates.hidden(connection));
+        List<NodeAnswer> answering = nodes.stream().filter(node -> node.view() != null).toList();
+        Set<Integer> unwritable =
+                nodes.stream()
+                        .filter(node -> node.view() == null || node.view().isDiskFull())
+                        .map(NodeAnswer::id)
+                        .collect(Collectors.toSet());
+
+        var health = new EarlierReleaseHealth();
+        health.checkLeader(cluster, answering);
+        partitions.forEach((name, state) -> health.checkPartition(name, state, unwritable));
+        answering.forEach(health::checkNode);
+        if (replicas != null && replicas.tooFew() > 0) {
+            health.reasons.add(
+                    Reason.of(
+                            HealthCode.TOO_FEW_REPLICAS,
+                            0,
+                            replicas.tooFew(),
+                            "Some segments have too few replicas. Stop no other node until they are copied."));
+        }
+        if (cluster.clusterWarnings().stream().anyMatch(text -> text.startsWith("a restore "))) {
+            health.add(
+                    HealthCode.RESTORE_UNFINISHED,
+                    0,
+                    "A restore from a backup is unfinished. Wait for 'walrus restore', or run it again.");
+        }
+        return new HealthVerdict(
+                health.reasons,
+                answering.stream().map(NodeAnswer::id).toList(),
+                topics.size(),
+                visible,
+                Optional.empty());
+    }
+
+    private void checkLeader(ClusterView cluster, List<NodeAnswer> answering) {
+        Set<Integer> leaders =
+                answering.stream()
+                        .map(NodeAnswer::view)
+                        .filter(ClusterView::hasLeader)
+                        .map(ClusterView::leader)
+                        .collect(Collectors.toSet());
+        if (!cluster.hasLeader() || leaders.size() > 1) {
+            String problem =
+                    cluster.hasLeader()
+                            ? "The nodes disagree about the metadata leader: " + leaders
+                            : "Node " + cluster.nodeId() + " does not know of a metadata leader";
+            add(
+                    HealthCode.NO_METADATA_LEADER,
+                    0,
+                    problem + ". Start the missing nodes, or check the network.");
+        }
+    }
+
+    private void checkPartition(String name, JsonObject state, Set<Integer> unwritable) {
+        Integer leader = state.getInteger("leader_node");
+        if (leader == null || unwritable.contains(leader)) {
+            add(
+                    HealthCode.NO_TOPIC_LEADER,
+                    0,
+                    "Topic %s has no reachable leader that can write. Bring back the nodes that are listed."
+                            .formatted(name));
+        }
+        JsonArray missing = state.getJsonArray("missing_segments");
+        if (missing != null && !missing.isEmpty()) {
+            add(
+                    HealthCode.SEGMENTS_MISSING,
+                    0,
+                    "Topic %s is missing segments %s. Bring back the nodes that held them."
+                            .formatted(name, missing.encode()));
+        }
+    }
+
+    private void checkNode(NodeAnswer node) {
+        for (String stall : node.view().stalls()) {
+            String message =
+                    "On node %d, %s. The node's log has the cause.".formatted(node.id(), stall);
+            if (stall.startsWith("the seal") || stall.startsWith("the rollover")) {
+                add(HealthCode.SEAL_STALLED, node.id(), message);
+            } else {
+                add(HealthCode.COPY_STALLED, node.id(), message);
+            }
+        }
+        if (node.view().isDiskFull()) {
+            add(
+                    HealthCode.DISK_FULL,
+                    node.id(),
+                    "Node %d cannot write, because its disk is full. Free some space."
+                            .formatted(node.id()));
+        }
+    }
+
+    private void add(HealthCode code, int node, String message) {
+        reasons.add(Reason.of(code, node, 1, message));
+    }
+}

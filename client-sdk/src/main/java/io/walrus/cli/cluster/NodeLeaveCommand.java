@@ -1,0 +1,68 @@
+package io.walrus.cli.cluster;
+
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus node leave}. */
+@CommandLine.Command(
+        name = "leave",
+        description = {
+            "Remove the running node at --addr from its cluster, and stop it.",
+            "The node first hands over its leadership and copies any"
+                    + " segments that would have too few replicas without it."
+                    + " The command waits until this is done."
+        },
+        mixinStandardHelpOptions = true)
+public final class NodeLeaveCommand implements Runnable {
+
+    /** The node's refusal while it copies; a reason in brackets means that a copy failed. */
+    private static final Pattern COPYING =
+            Pattern.compile("still has to copy (\\d+) segments to others( \\()?");
+
+    /** For each segment; the next try resumes its copy. */
+    private static final int FAILURES_MAX = 5;
+
+    private static final int PAUSE_MILLIS = 200;
+
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+
+    @Option(
+            names = "--force",
+            description = "Leave even if some entries become unreadable as a result.")
+    private boolean force;
+
+    @Override
+    public void run() {
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        ServerConnection connection = root.connectToOneNode(spec.commandLine(), server);
+        String left = "";
+        int failures = 0;
+        while (connection.ask(new Command.Leave(force)) instanceof Reply.Err err) {
+            Matcher copying = COPYING.matcher(err.message());
+            if (!copying.find()) {
+                throw ServerConnection.refused(err);
+            }
+            if (!copying.group(1).equals(left)) {
+                left = copying.group(1);
+                failures = 0;
+                root.note("segments left to copy: " + left);
+            }
+            if (copying.group(2) != null && ++failures == FAILURES_MAX) {
+                throw ServerConnection.refused(err);
+            }
+            connection.pause(PAUSE_MILLIS);
+        }
+        root.note("The node has left the cluster and is shutting down.");
+    }
+}

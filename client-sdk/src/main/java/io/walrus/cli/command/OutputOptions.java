@@ -1,0 +1,104 @@
+package io.walrus.cli.command;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.cli.output.EntryField;
+import io.walrus.cli.output.EntryLine;
+import io.walrus.cli.output.Separator;
+import io.walrus.client.RecordEntry;
+import java.util.HexFormat;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** How the commands that read entries print them. */
+public final class OutputOptions {
+
+    /** How the value of an entry is printed. */
+    enum Format {
+        TEXT,
+        JSON,
+        HEX
+    }
+
+    @Option(
+            names = "--separator",
+            paramLabel = "SEP",
+            converter = Separator.Converter.class,
+            description =
+                    "The separator to print after each entry, such as '\\0', or '' for none. Default: a newline.")
+    private Separator separator = Separator.NEWLINE;
+
+    @Option(
+            names = {"-o", "--output", "--format"},
+            paramLabel = "FORMAT",
+            defaultValue = "text",
+            description =
+                    "Output format: text (the entry's bytes, default), json (one line with the entry's offset, key, headers and times) or hex.")
+    private Format format;
+
+    @Option(
+            names = "--show",
+            paramLabel = "FIELD",
+            split = ",",
+            completionCandidates = EntryField.Words.class,
+            description =
+                    "Print these fields before each value, separated by tabs: ${COMPLETION-CANDIDATES}.")
+    private List<String> shown;
+
+    private List<EntryField> fields = List.of();
+
+    /** Checks the options; call it before anything is sent. */
+    public void check(CommandLine command) {
+        fields =
+                shown == null
+                        ? List.of()
+                        : shown.stream()
+                                .flatMap(word -> EntryField.parse(command, word).stream())
+                                .toList();
+        if (shown != null && format == Format.JSON) {
+            throw new CommandLine.ParameterException(
+                    command, "--show cannot be combined with -o json, which prints every field");
+        }
+    }
+
+    /** Whether the payload alone is not enough. */
+    public boolean needsRecords() {
+        return format == Format.JSON || !fields.isEmpty();
+    }
+
+    /** Prints an entry of which only the payload is known; the caller flushes. */
+    public void print(WalrusCommand root, Buffer payload) {
+        root.writeEntry(value(payload), separator);
+    }
+
+    /** Prints an entry that the client has read or taken; the caller flushes. */
+    public void print(WalrusCommand root, RecordEntry entry, boolean isPartitioned) {
+        if (needsRecords()) {
+            print(
+                    root,
+                    EntryLine.of(
+                            entry.place(),
+                            entry.stored(),
+                            isPartitioned ? entry.partition() : null));
+        } else {
+            print(root, entry.record().payload());
+        }
+    }
+
+    /** Prints an entry; the caller flushes. */
+    public void print(WalrusCommand root, EntryLine entry) {
+        if (format == Format.JSON) {
+            root.writeEntry(entry.writeWithOffset(), separator);
+            return;
+        }
+        Buffer line = Buffer.buffer();
+        fields.forEach(field -> line.appendString(field.textIn(entry)).appendString("\t"));
+        root.writeEntry(line.appendBuffer(value(entry.payload())), separator);
+    }
+
+    private Buffer value(Buffer payload) {
+        return format == Format.HEX
+                ? Buffer.buffer(HexFormat.of().formatHex(payload.getBytes()))
+                : payload;
+    }
+}

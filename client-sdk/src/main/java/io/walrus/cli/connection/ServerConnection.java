@@ -1,0 +1,182 @@
+package io.walrus.cli.connection;
+
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.output.FailureWording;
+import io.walrus.client.ClientMetrics;
+import io.walrus.client.RetryPolicy;
+import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientException;
+import io.walrus.client.WalrusClientOptions;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Reply;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+
+/**
+ * A client for a thread that may block: one event loop under it, and as little else as possible, to
+ * start fast.
+ */
+public final class ServerConnection implements AutoCloseable {
+
+    private final Vertx vertx;
+    private final WalrusClientOptions options;
+    private final WalrusClient client;
+    private final FrameLimit frameLimit;
+
+    public ServerConnection(WalrusClientOptions options) {
+        this(options, new FrameLimit(options.getFrameBytesMax(), 0));
+    }
+
+    private ServerConnection(WalrusClientOptions options, FrameLimit frameLimit) {
+        this.frameLimit = frameLimit;
+        vertx = plainVertx(1);
+        this.options = options;
+        client = WalrusClient.create(vertx, options);
+    }
+
+    /** A Vert.x that starts fast: some event loops, and as little else as possible. */
+    public static Vertx plainVertx(int eventLoops) {
+        return Vertx.vertx(
+                new VertxOptions()
+                        .setEventLoopPoolSize(eventLoops)
+                        .setWorkerPoolSize(1)
+                        .setInternalBlockingPoolSize(1)
+                        .setFileSystemOptions(
+                                new FileSystemOptions()
+                                        .setFileCachingEnabled(false)
+                                        .setClassPathResolvingEnabled(false)));
+    }
+
+    public WalrusClient client() {
+        return client;
+    }
+
+    /** Another connection to the same servers, with their own limit; the caller closes it. */
+    public ServerConnection withLimit(FrameLimit limit) {
+        return withLimit(limit, options.getMetrics());
+    }
+
+    /** Like {@link #withLimit}, for {@link WalrusClient#appendOnce}. */
+    public ServerConnection forImport(FrameLimit limit) {
+        // Such a client gives each attempt half of its timeout.
+        int timeoutMillis =
+                (int) Math.min(Integer.MAX_VALUE, 2L * options.getRequestTimeoutMillis());
+        return new ServerConnection(
+                new WalrusClientOptions(options)
+                        .setFrameBytesMax(limit.bytesMax())
+                        .setStoredOnce(true)
+                        .setStraightToLeaders(false)
+                        .setRequestTimeoutMillis(timeoutMillis),
+                limit);
+    }
+
+    public ServerConnection withLimit(FrameLimit limit, ClientMetrics metrics) {
+        return new ServerConnection(
+                new WalrusClientOptions(options)
+                        .setFrameBytesMax(limit.bytesMax())
+                        .setMetrics(metrics),
+                limit);
+    }
+
+    public FrameLimit frameLimit() {
+        return frameLimit;
+    }
+
+    /** A client of one other server, which is there or is not; the caller closes it. */
+    public WalrusClient clientOf(String address) {
+        return WalrusClient.create(
+                vertx,
+                new WalrusClientOptions(options).setAddresses(address).setConnectRoundsMax(1));
+    }
+
+    /**
+     * Sends a command and waits for its reply; ERR and everything worse is a {@link CliFailure}.
+     */
+    public Reply call(Command command) {
+        Reply reply = await(client.send(command));
+        if (reply instanceof Reply.Err err) {
+            throw refused(err);
+        }
+        return reply;
+    }
+
+    /** Like {@link #call(Command)}, for the topic with that id only; 0 stands for any. */
+    public Reply call(long topicId, Command.OnTopic command) {
+        Reply reply = ask(topicId == 0 ? command : new PinnedCommand(topicId, 0, command));
+        if (reply instanceof Reply.Err err) {
+            if (topicId != 0 && err.code() == ErrorCode.NO_COMMAND) {
+                // The server may be too old for the id.
+                return call(command);
+            }
+            throw refused(err);
+        }
+        return reply;
+    }
+
+    /** The id of the topic that has the name now; 0 if the server does not report it. */
+    long topicId(String topic) {
+        return ServerConnection.json((Reply.Json) call(new Command.State(topic)))
+                .getLong("topic_id", 0L);
+    }
+
+    public RetryPolicy.Timer timer() {
+        return RetryPolicy.Timer.of(vertx);
+    }
+
+    /** Sends a command and waits for its reply, ERR included. */
+    public Reply ask(Command command) {
+        return await(client.send(command));
+    }
+
+    /** Waits a moment. */
+    public void pause(long millis) {
+        await(timer().pause(millis));
+    }
+
+    /** The JSON object of a reply; anything else is reported as an error of the server. */
+    public static JsonObject json(Reply.Json reply) {
+        try {
+            return new JsonObject(reply.text());
+        } catch (DecodeException noObject) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "the server's reply is not a JSON object; use -o json to see it");
+        }
+    }
+
+    public static CliFailure refused(Reply.Err err) {
+        return new CliFailure(
+                ExitCode.REFUSED,
+                "ERR " + err.code() + " " + FailureWording.withoutRequest(err.message()));
+    }
+
+    public static <T> T await(Future<T> future) {
+        CompletableFuture<T> done = future.toCompletionStage().toCompletableFuture();
+        try {
+            return done.get();
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof WalrusClientException failure) {
+                throw CliFailure.of(failure);
+            }
+            throw new IllegalStateException(failed.getCause());
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new CliFailure(ExitCode.UNREACHABLE, "interrupted");
+        }
+    }
+
+    /** Does not wait: nothing is in flight any more, and a command should end at once. */
+    @Override
+    public void close() {
+        client.close().onComplete(done -> vertx.close());
+    }
+}

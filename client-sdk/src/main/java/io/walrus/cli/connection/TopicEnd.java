@@ -1,0 +1,114 @@
+package io.walrus.cli.connection;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.client.Place;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The end of a topic or partition, and how many entries lie before it.
+ *
+ * @param place behind the last entry
+ * @param state the topic's STATE, which counts the segments before that place
+ */
+public record TopicEnd(Place place, JsonObject state) {
+
+    private static final int TRIES_MAX = 10;
+
+    /** The end of each partition, by name and in order. */
+    public static Map<String, TopicEnd> ofEach(
+            ServerConnection connection, TopicPartitions partitions) {
+        Map<String, JsonObject> states = partitions.states(connection);
+        Map<String, TopicEnd> ends = new LinkedHashMap<>();
+        TopicStates.pipelined(
+                partitions.names(),
+                connection.client()::end,
+                (name, place) ->
+                        ends.put(
+                                name,
+                                settled(connection, name, new TopicEnd(place, states.get(name)))));
+        return ends;
+    }
+
+    /** Asks again if a segment ended between the two questions. */
+    private static TopicEnd settled(ServerConnection connection, String topic, TopicEnd first) {
+        TopicEnd end = first;
+        for (int tries = 1; tries < TRIES_MAX && !end.isOfOneMoment(); tries++) {
+            end = look(connection, topic);
+        }
+        return end;
+    }
+
+    private static TopicEnd look(ServerConnection connection, String topic) {
+        Reply state = connection.call(new Command.State(topic));
+        Place place = ServerConnection.await(connection.client().end(topic));
+        return new TopicEnd(place, ServerConnection.json((Reply.Json) state));
+    }
+
+    private boolean isOfOneMoment() {
+        return state.getInteger("current_segment", 1) == place.segment();
+    }
+
+    /** The node that leads the open segment; null if the server does not say. */
+    public Integer leader() {
+        return state.getInteger("leader_node");
+    }
+
+    /** How many entries the topic has. */
+    public long entries() {
+        return TopicStates.sealedEntries(state) + place.offset();
+    }
+
+    /** How many entries lie behind a place and can still be read. */
+    public long entriesFrom(Place from) {
+        return TopicStates.readable(state, place).lagAt(from.segment(), from.offset());
+    }
+
+    /** How many entries behind a place were removed, as far as the server remembers. */
+    public long removedFrom(Place from) {
+        JsonObject removed = state.getJsonObject("removed_segments", new JsonObject());
+        long entries = 0;
+        for (int segment = from.segment(); segment <= start().segment(); segment++) {
+            long read = segment == from.segment() ? from.offset() : 0;
+            long gone =
+                    segment == start().segment()
+                            ? start().offset()
+                            : removed.getLong(Integer.toString(segment), count(segment));
+            entries += Math.max(0, gone - read);
+        }
+        return entries;
+    }
+
+    /** So many entries before the end, or the first place if there are fewer. */
+    public Place back(long entries) {
+        long missing = entries;
+        Place at = place;
+        while (missing > at.offset() && has(at.segment() - 1)) {
+            missing -= at.offset();
+            at = new Place(at.segment() - 1, count(at.segment() - 1));
+        }
+        Place found = new Place(at.segment(), Math.max(0, at.offset() - missing));
+        return found.compareTo(start()) >= 0 ? found : start();
+    }
+
+    /** The place of the oldest entry that can be read. */
+    public Place start() {
+        return TopicStates.start(state);
+    }
+
+    /** Older ones may have been removed. */
+    private boolean has(int segment) {
+        return segment >= first();
+    }
+
+    private int first() {
+        return state.getInteger("first_segment", 1);
+    }
+
+    private long count(int segment) {
+        return state.getJsonObject("sealed_segments", new JsonObject())
+                .getLong(Integer.toString(segment), 0L);
+    }
+}

@@ -1,0 +1,93 @@
+package io.walrus.cli.connection;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The partitions that a name on the command line stands for: all of them for {@code orders}, and
+ * one for {@code orders@2}.
+ *
+ * @param state the reply to STATE for that name
+ */
+public record TopicPartitions(String name, JsonObject state) {
+
+    private static final String COUNT = "partitions";
+
+    public static TopicPartitions of(ServerConnection connection, String name) {
+        return new TopicPartitions(
+                name, ServerConnection.json((Reply.Json) connection.call(new Command.State(name))));
+    }
+
+    /** The partition that a name selects; null if it names a whole topic. */
+    public static @Nullable Integer numberIn(String name) {
+        return name.indexOf('@') < 0 ? null : Partition.of(name).index();
+    }
+
+    /** Formats a number for a message, such as "1 partition" or "3 partitions". */
+    public static String counted(int partitions) {
+        return partitions == 1 ? "1 partition" : partitions + " partitions";
+    }
+
+    public int count() {
+        return numberIn(name) == null ? state.getInteger(COUNT, 1) : 1;
+    }
+
+    public boolean isSeveral() {
+        return count() > 1;
+    }
+
+    /** Whether entries are shown with the number of their partition. */
+    public boolean showsPartition() {
+        return isSeveral() || numberIn(name) != null;
+    }
+
+    /** Whether the node is recent enough for records, topic offsets and partitions. */
+    public boolean supportsRecords() {
+        return state.containsKey(COUNT);
+    }
+
+    /**
+     * A name for each partition. A single one keeps the given name, which every release accepts.
+     */
+    public List<String> names() {
+        return isSeveral()
+                ? IntStream.range(0, count()).mapToObj(k -> new Partition(name, k).name()).toList()
+                : List.of(name);
+    }
+
+    /** The STATE of each partition, by name and in order. */
+    public Map<String, JsonObject> states(ServerConnection connection) {
+        if (!isSeveral()) {
+            return Map.of(name, state);
+        }
+        Map<String, JsonObject> states = TopicStates.of(connection, names());
+        if (states.size() < count() || idIn(states.values().iterator().next()) != idIn(state)) {
+            throw new CliFailure(
+                    ExitCode.REFUSED, name + " was deleted while this command was running");
+        }
+        return states;
+    }
+
+    /** The id in a reply to STATE; 0 if the server does not report it. */
+    public static long idIn(JsonObject state) {
+        return state.getLong("topic_id", 0L);
+    }
+
+    /** Fails unless the name stands for one partition, because the given position needs one. */
+    public void requireOne(String position) {
+        if (isSeveral()) {
+            throw new CliFailure(
+                    ExitCode.USAGE,
+                    "%s is a position within one partition, but %s has %d partitions; select one, as in %s@0"
+                            .formatted(position, name, count(), name));
+        }
+    }
+}

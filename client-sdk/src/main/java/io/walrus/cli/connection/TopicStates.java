@@ -1,0 +1,228 @@
+package io.walrus.cli.connection;
+
+import io.vertx.core.Future;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.client.OffsetRange;
+import io.walrus.client.Place;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.ReadableEntries;
+import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/** The STATE of many topics, asked for many at once. */
+public final class TopicStates {
+
+    /** The topic in which nodes store the commits. TOPICS does not list it. */
+    public static final String OFFSETS_TOPIC = "__group.0.kafka-offsets";
+
+    private static final int PIPELINED_MAX = 64;
+    private static final String OPEN_ENTRIES = "open_segment_entries";
+
+    private TopicStates() {}
+
+    /** The names of all topics, in the server's order. */
+    public static List<String> names(ServerConnection connection) {
+        return names((Reply.Json) connection.call(new Command.Topics()));
+    }
+
+    /** The names in a reply to TOPICS. */
+    public static List<String> names(Reply.Json reply) {
+        List<String> names = new ArrayList<>();
+        try {
+            for (Object name : new JsonArray(reply.text())) {
+                names.add(String.valueOf(name));
+            }
+        } catch (DecodeException noArray) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "the server's reply is not a JSON array; use -o json to see it");
+        }
+        return names;
+    }
+
+    /** The states in the order of the names, less the topics that do not exist any more. */
+    public static Map<String, JsonObject> of(ServerConnection connection, List<String> names) {
+        Map<String, JsonObject> states = new LinkedHashMap<>();
+        pipelined(
+                names,
+                name -> connection.client().send(new Command.State(name)),
+                (name, reply) -> {
+                    if (reply instanceof Reply.Json json) {
+                        states.put(name, ServerConnection.json(json));
+                    } else if (reply instanceof Reply.Err err && err.code() != ErrorCode.NO_TOPIC) {
+                        throw ServerConnection.refused(err);
+                    }
+                });
+        return states;
+    }
+
+    /** The partitions of each topic that still exists, with their states. */
+    public static Map<String, Map<String, JsonObject>> byTopic(
+            ServerConnection connection, List<String> names) {
+        Map<String, Map<String, JsonObject>> topics = new LinkedHashMap<>();
+        of(connection, names)
+                .forEach(
+                        (name, state) -> {
+                            var partitions = new TopicPartitions(name, state);
+                            Map<String, JsonObject> states =
+                                    partitions.isSeveral()
+                                            ? of(connection, partitions.names())
+                                            : Map.of(name, state);
+                            if (!states.isEmpty()) {
+                                topics.put(name, states);
+                            }
+                        });
+        return topics;
+    }
+
+    /** The states of the partitions of all those topics, by the names of the partitions. */
+    public static Map<String, JsonObject> flatten(Map<String, Map<String, JsonObject>> topics) {
+        Map<String, JsonObject> all = new LinkedHashMap<>();
+        topics.values().forEach(all::putAll);
+        return all;
+    }
+
+    /** The partitions of the topic that holds Kafka's commits, if it exists and may be seen. */
+    public static Map<String, JsonObject> hidden(ServerConnection connection) {
+        if (connection.ask(new Command.State(OFFSETS_TOPIC)) instanceof Reply.Json json) {
+            var partitions = new TopicPartitions(OFFSETS_TOPIC, ServerConnection.json(json));
+            return partitions.supportsRecords() ? partitions.states(connection) : Map.of();
+        }
+        return Map.of();
+    }
+
+    /** The topic offsets of those partitions whose leader reports them. */
+    public static Map<String, OffsetRange> offsets(
+            ServerConnection connection, List<String> names) {
+        Map<String, OffsetRange> ranges = new HashMap<>();
+        pipelined(
+                names,
+                name -> connection.client().offsets(name).otherwise((OffsetRange) null),
+                (name, range) -> {
+                    if (range != null) {
+                        ranges.put(name, range);
+                    }
+                });
+        return ranges;
+    }
+
+    /** Asks about many topics at once, and returns the answers in the order of the names. */
+    public static <N, T> void pipelined(
+            List<N> names, Function<N, Future<T>> ask, BiConsumer<N, T> answered) {
+        for (int from = 0; from < names.size(); from += PIPELINED_MAX) {
+            List<N> some = names.subList(from, Math.min(names.size(), from + PIPELINED_MAX));
+            List<Future<T>> answers = some.stream().map(ask).toList();
+            for (int i = 0; i < some.size(); i++) {
+                answered.accept(some.get(i), ServerConnection.await(answers.get(i)));
+            }
+        }
+    }
+
+    /**
+     * Puts {@code open_segment_entries} where it is missing: the node that was asked does not lead
+     * that segment then, and the topic's end tells. Stays missing if the server cannot say.
+     */
+    public static void addOpenEntries(ServerConnection connection, Map<String, JsonObject> states) {
+        List<String> unknown =
+                states.keySet().stream()
+                        .filter(name -> !states.get(name).containsKey(OPEN_ENTRIES))
+                        .toList();
+        pipelined(
+                unknown,
+                name -> connection.client().end(name).otherwise((Place) null),
+                (name, end) -> {
+                    JsonObject state = states.get(name);
+                    if (end != null
+                            && Integer.valueOf(end.segment())
+                                    .equals(state.getInteger("current_segment"))) {
+                        state.put(OPEN_ENTRIES, end.offset());
+                    }
+                });
+    }
+
+    /** How many entries some partitions have; with a plus if an open segment's are not known. */
+    public static String entries(Collection<JsonObject> states) {
+        long entries = 0;
+        for (JsonObject state : states) {
+            entries +=
+                    Math.max(
+                            0,
+                            sealedEntries(state)
+                                    + state.getLong(OPEN_ENTRIES, 0L)
+                                    - trimmed(state));
+        }
+        return entries
+                + (states.stream().allMatch(state -> state.containsKey(OPEN_ENTRIES)) ? "" : "+");
+    }
+
+    /** The place of the oldest entry that can be read, which is inside a segment after a trim. */
+    public static Place start(JsonObject state) {
+        JsonObject start = state.getJsonObject("start_place");
+        return start == null
+                ? new Place(state.getInteger("first_segment", 1), 0)
+                : new Place(start.getInteger("segment"), start.getLong("offset"));
+    }
+
+    /**
+     * The entries in the sealed segments and before a place in the open one. A segment that is
+     * still sealing counts as empty.
+     */
+    public static ReadableEntries readable(JsonObject state, Place end) {
+        Place start = start(state);
+        JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
+        JsonArray givenUp = state.getJsonArray("given_up_segments", new JsonArray());
+        int last = Math.max(end.segment(), state.getInteger("current_segment", 1));
+        var segments = new ArrayList<ReadableEntries.Segment>();
+        for (int number = start.segment(); number <= last; number++) {
+            long count =
+                    counts.getLong(
+                            Integer.toString(number), number == end.segment() ? end.offset() : 0);
+            segments.add(
+                    new ReadableEntries.Segment(
+                            number,
+                            number == start.segment() ? start.offset() : 0,
+                            count,
+                            givenUp.contains(number)));
+        }
+        return new ReadableEntries(state.getLong("start_offset", 0L), segments);
+    }
+
+    /** How many entries were trimmed from the segments that still exist. */
+    private static long trimmed(JsonObject state) {
+        Place start = start(state);
+        JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
+        return start.offset()
+                + counts.fieldNames().stream()
+                        .filter(segment -> Integer.parseInt(segment) < start.segment())
+                        .mapToLong(counts::getLong)
+                        .sum();
+    }
+
+    /** How many replicas the segments of a topic lack together. */
+    public static long missingReplicas(JsonObject state) {
+        JsonObject missing = state.getJsonObject("missing_replicas", new JsonObject());
+        return missing.fieldNames().stream().mapToLong(missing::getLong).sum();
+    }
+
+    /** How many entries the sealed segments of a topic have. */
+    static long sealedEntries(JsonObject state) {
+        JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
+        long sealed = 0;
+        for (String segment : counts.fieldNames()) {
+            sealed += counts.getLong(segment);
+        }
+        return sealed;
+    }
+}

@@ -1,0 +1,65 @@
+package io.walrus.cli.cursor;
+
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus cursor delete TOPIC CURSOR}. */
+@CommandLine.Command(
+        name = "delete",
+        description = "Delete a named cursor, so that retention no longer waits for it.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "Stop the cursor's reader first, because its next commit creates the cursor again."
+        })
+final class CursorDeleteCommand implements Runnable {
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private CursorName names;
+
+    @Option(
+            names = "--yes",
+            description = "Confirm the deletion, which cannot be undone. This option is required.")
+    private boolean isConfirmed;
+
+    @Override
+    public void run() {
+        CommandLine command = spec.commandLine();
+        Command.Cursor cursor = names.check(command);
+        String name = cursor.name();
+        if (!isConfirmed) {
+            throw new CommandLine.ParameterException(
+                    command,
+                    "this permanently deletes cursor %s of %s; add --yes to confirm"
+                            .formatted(name, names.topic()));
+        }
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        ServerConnection connection = root.connect(command, server);
+        TopicPartitions partitions = TopicPartitions.of(connection, cursor.topic());
+        if (partitions.names().stream()
+                .noneMatch(
+                        partition ->
+                                ServerConnection.await(connection.client().cursors(partition))
+                                        .containsKey(name))) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "%s has no cursor named %s; list its cursors with 'walrus cursor list %s'"
+                            .formatted(names.topic(), name, names.topic()));
+        }
+        connection.call(
+                TopicPartitions.idIn(partitions.state()),
+                new RecordCommand.DeleteCursor(cursor.topic(), name));
+        root.note("OK");
+    }
+}

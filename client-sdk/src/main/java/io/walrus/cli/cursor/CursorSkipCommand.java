@@ -1,0 +1,98 @@
+package io.walrus.cli.cursor;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.client.Place;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus cursor skip TOPIC [POSITION]}. */
+@CommandLine.Command(
+        name = "skip",
+        description =
+                "Move a topic's shared cursor forward, past missing entries or to an offset or a time.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "The shared cursor is the one that 'walrus get' advances. It never moves"
+                    + " backward, so 'walrus get' will not return the skipped entries."
+        })
+final class CursorSkipCommand implements Runnable {
+
+    @ParentCommand private CursorCommand group;
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    private String topic;
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "POSITION",
+            description =
+                    "The next entry for 'walrus get': offset:N, end, or a time"
+                            + " such as -1h. Default: the next entry that still exists.")
+    private String text;
+
+    @Override
+    public void run() {
+        CommandLine command = spec.commandLine();
+        topic = WalrusCommand.topicOrPartition(command, topic);
+        PlaceParser word = text == null ? null : PlaceParser.parse(command, "POSITION", text);
+        ServerConnection connection = group.root().connect(command, server);
+        TopicPartitions partitions = TopicPartitions.of(connection, topic);
+        if (word != null) {
+            word.checkAppliesTo(partitions);
+        }
+        partitions
+                .states(connection)
+                .forEach(
+                        (partition, state) -> {
+                            long topicId = word == null ? 0 : word.topicId(state);
+                            var at =
+                                    (Reply.Place)
+                                            connection.call(
+                                                    topicId, skip(connection, partition, word));
+                            group.root()
+                                    .note(
+                                            "OK "
+                                                    + (partitions.isSeveral()
+                                                            ? partition + " "
+                                                            : "")
+                                                    + new Place(at.segment(), at.offset()));
+                            if (count(state, "missing_segments")
+                                    > count(state, "given_up_segments")) {
+                                group.root()
+                                        .note(
+                                                "Only the shared cursor has moved. If the missing segments will not return, run 'walrus cluster accept-loss' for the other readers.");
+                            }
+                        });
+    }
+
+    private static Command.Skip skip(ServerConnection connection, String topic, PlaceParser word) {
+        if (word == null) {
+            return new Command.Skip(topic, 0, 0);
+        }
+        Place place = word.in(connection.client(), topic);
+        return new Command.Skip(topic, place.segment(), place.offset());
+    }
+
+    private static int count(JsonObject state, String segments) {
+        return state.getJsonArray(segments, new JsonArray()).size();
+    }
+}

@@ -1,0 +1,233 @@
+package io.walrus.cli.entry;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.cli.command.OutputOptions;
+import io.walrus.cli.command.PartitionOption;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.input.DurationConverter;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.EntryLine;
+import io.walrus.client.Place;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus get TOPIC}: takes entries and prints each with a newline. */
+@CommandLine.Command(
+        name = "get",
+        description = "Consume the next entries of a topic, advancing its shared cursor.",
+        mixinStandardHelpOptions = true)
+public final class GetCommand implements Runnable {
+
+    private static final int PIPELINED_MAX = 64;
+    private static final int RECORD_BYTES_MAX = 1 << 20;
+    private static final int WAIT_MILLIS_MAX = 5_000;
+    private static final long POLL_MILLIS_MIN = 10;
+    private static final long POLL_MILLIS_MAX = 500;
+
+    @ParentCommand private WalrusCommand root;
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private OutputOptions output;
+    @Mixin private PartitionOption partition;
+
+    @Parameters(
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    private String topic;
+
+    @Option(
+            names = "-n",
+            paramLabel = "N",
+            description =
+                    "Maximum number of entries to read. Default: 1, or unlimited with --follow.")
+    private Long count;
+
+    @Option(
+            names = {"-f", "--follow"},
+            description = "Keep waiting for new entries at the end of the topic.")
+    private boolean isFollowing;
+
+    @Option(
+            names = "--until-idle",
+            paramLabel = "TIME",
+            converter = DurationConverter.class,
+            description = "With --follow, stop when no entry has arrived for this long.")
+    private Duration untilIdle;
+
+    /** The partition that is asked first for records, so that none of them starves. */
+    private int turn;
+
+    private boolean serverCanWait;
+    private long idleMillis;
+    private long pollMillis;
+
+    @Override
+    public void run() {
+        String name = partition.select(spec.commandLine(), topic);
+        output.check(spec.commandLine());
+        long wanted = wanted();
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        turn = ThreadLocalRandom.current().nextInt(Partition.COUNT_MAX);
+        serverCanWait = true;
+        idleMillis = 0;
+        pollMillis = POLL_MILLIS_MIN;
+        long printed = 0;
+        int batch = isFollowing ? 1 : PIPELINED_MAX;
+        while (printed < wanted) {
+            int asked = (int) Math.min(batch, wanted - printed);
+            int taken =
+                    output.needsRecords()
+                            ? takeRecords(connection, name, asked)
+                            : take(connection, name, asked);
+            printed += taken;
+            if (taken > 0) {
+                idleMillis = 0;
+                pollMillis = POLL_MILLIS_MIN;
+            }
+            if (taken == asked) {
+                batch = Math.min(PIPELINED_MAX, 2 * batch);
+            } else if (!isFollowing || !waitForMore(connection, name)) {
+                root.note(nothingMore(name, printed));
+                return;
+            } else {
+                batch = 1;
+            }
+        }
+    }
+
+    public static String nothingMore(String topic, long printed) {
+        return "EMPTY: "
+                + topic
+                + " has no more entries"
+                + (printed == 0 ? "" : " (read " + printed + ")");
+    }
+
+    private long wanted() {
+        if (count != null && count < 1) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "-n must be at least 1, got " + count);
+        }
+        if (untilIdle != null && !isFollowing) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "--until-idle requires --follow");
+        }
+        return count != null ? count : isFollowing ? Long.MAX_VALUE : 1;
+    }
+
+    /**
+     * Prints what came even if a later request of the same batch failed: it is consumed, and would
+     * be lost.
+     */
+    private int take(ServerConnection connection, String name, int asked) {
+        List<Future<Reply>> replies = new ArrayList<>(asked);
+        for (int i = 0; i < asked; i++) {
+            replies.add(connection.client().send(new Command.Get(name)));
+        }
+        int taken = 0;
+        CliFailure failure = null;
+        for (Future<Reply> future : replies) {
+            try {
+                Reply reply = ServerConnection.await(future);
+                if (reply instanceof Reply.OkPayload entry) {
+                    output.print(root, entry.payload());
+                    taken++;
+                } else if (reply instanceof Reply.Err err && failure == null) {
+                    failure = ServerConnection.refused(err);
+                }
+            } catch (CliFailure failed) {
+                failure = failure == null ? failed : failure;
+            }
+        }
+        root.flush();
+        if (failure != null) {
+            throw failure;
+        }
+        return taken;
+    }
+
+    /** Takes from the partitions in turn, until there are enough entries or all are empty. */
+    private int takeRecords(ServerConnection connection, String name, int asked) {
+        List<String> names = TopicPartitions.of(connection, name).names();
+        int taken = 0;
+        for (int empty = 0; taken < asked && empty < names.size(); ) {
+            turn = (turn + 1) % names.size();
+            String next = names.get(turn);
+            Reply reply =
+                    connection.call(new RecordCommand.Get(next, asked - taken, RECORD_BYTES_MAX));
+            if (!(reply instanceof Reply.Batch batch) || batch.entries().isEmpty()) {
+                empty++;
+                continue;
+            }
+            long offset = batch.nextOffset() - batch.entries().size();
+            for (Buffer entry : batch.entries()) {
+                output.print(
+                        root,
+                        EntryLine.of(
+                                new Place(batch.nextSegment(), offset++),
+                                StoredRecord.decode(entry),
+                                TopicPartitions.numberIn(next)));
+            }
+            root.flush();
+            taken += batch.entries().size();
+            empty = 0;
+        }
+        return taken;
+    }
+
+    /**
+     * Lets the server wait if it can, else pauses, a little longer each time; false when it was
+     * idle for too long.
+     */
+    private boolean waitForMore(ServerConnection connection, String name) {
+        long leftMillis = untilIdle == null ? Long.MAX_VALUE : untilIdle.toMillis() - idleMillis;
+        if (leftMillis <= 0) {
+            return false;
+        }
+        if (serverCanWait) {
+            int waitMillis = (int) Math.min(WAIT_MILLIS_MAX, leftMillis);
+            Reply reply = connection.ask(new Command.Wait(name, 0, 0, waitMillis));
+            if (!(reply instanceof Reply.Err err)) {
+                idleMillis += reply instanceof Reply.Empty ? waitMillis : 0;
+                return true;
+            }
+            if (Partition.countInRefusal(err.code(), err.message()).isPresent()) {
+                // The topic gained partitions during the wait; the next one covers them.
+                return true;
+            }
+            if (!isWaitMissing(err.code())) {
+                throw ServerConnection.refused(err);
+            }
+            serverCanWait = false;
+        }
+        long pauseMillis = Math.min(pollMillis, leftMillis);
+        connection.pause(pauseMillis);
+        idleMillis += pauseMillis;
+        pollMillis = Math.min(POLL_MILLIS_MAX, pollMillis * 2);
+        return true;
+    }
+
+    private static boolean isWaitMissing(ErrorCode code) {
+        return code == ErrorCode.UNSUPPORTED
+                || code == ErrorCode.NO_COMMAND
+                || code == ErrorCode.UNRECOGNISED;
+    }
+}

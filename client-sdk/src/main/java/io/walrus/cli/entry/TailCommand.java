@@ -1,0 +1,241 @@
+package io.walrus.cli.entry;
+
+import io.walrus.cli.command.OutputOptions;
+import io.walrus.cli.command.PartitionOption;
+import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.EntryQueue;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicEnd;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.input.DurationConverter;
+import io.walrus.cli.input.Limits;
+import io.walrus.client.Entry;
+import io.walrus.client.Place;
+import io.walrus.client.TopicReader;
+import io.walrus.client.TopicReaderOptions;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus tail TOPIC}: shows entries and takes none. */
+@CommandLine.Command(
+        name = "tail",
+        description =
+                "Show a topic's last entries, or read from an offset or a time, without moving a cursor.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "The entries that a partitioned topic already has are shown in the order of their append times."
+        })
+public final class TailCommand implements Runnable {
+
+    private static final long LAST = 10;
+    private static final int RETRIES_MAX = 5;
+
+    /** Some minutes: a server that restarts is waited for. */
+    private static final int FOLLOWING_RETRIES_MAX = 1_500;
+
+    /** The partitions that are merged share this buffer, within the limits for one read. */
+    private static final int MERGED_BYTES_MAX = 8 << 20;
+
+    private static final int READ_BYTES_MIN = 1 << 10;
+    private static final int READ_BYTES_MAX = 256 << 10;
+
+    @ParentCommand private WalrusCommand root;
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private OutputOptions output;
+    @Mixin private PartitionOption partition;
+
+    @Parameters(
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    private String topic;
+
+    @Option(
+            names = "-n",
+            paramLabel = "N",
+            description =
+                    "Show the last N entries (default: 10). With --from, stop after N entries instead.")
+    private Long count;
+
+    @Option(
+            names = "--from",
+            paramLabel = "POSITION",
+            description =
+                    "Where to start: beginning, end (requires --follow), offset:N, or a time."
+                            + " A time can be relative (-90s, -1h30m), today, Unix time in seconds, or a date"
+                            + " such as '2026-03-01 12:30' or 2026-03-01T12:30:00Z. Times without a zone are local.")
+    private String from;
+
+    @Option(
+            names = "--offset",
+            paramLabel = "N",
+            description = "Start at this topic offset. It is the same as --from offset:N.")
+    private Long topicOffset;
+
+    @Option(
+            names = {"-f", "--follow"},
+            description = "Keep waiting for new entries at the end of the topic.")
+    private boolean isFollowing;
+
+    @Option(
+            names = "--until-idle",
+            paramLabel = "TIME",
+            converter = DurationConverter.class,
+            description = "With --follow, stop when no entry has arrived for this long.")
+    private Duration untilIdle;
+
+    @Override
+    public void run() {
+        String name = partition.select(spec.commandLine(), topic);
+        check();
+        String start = topicOffset == null ? from : "offset:" + topicOffset;
+        PlaceParser word =
+                start == null ? null : PlaceParser.parse(spec.commandLine(), "--from", start);
+        if (word != null && word.isEnd() && !isFollowing) {
+            throw usage(
+                    "--from " + from + " requires --follow; omit --from to show the last entries");
+        }
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        // Asked first, so that a missing topic or server is reported at once and not retried.
+        TopicPartitions partitions = TopicPartitions.of(connection, name);
+        long wanted = word == null || count == null ? Long.MAX_VALUE : count;
+        try {
+            if (partitions.isSeveral()) {
+                printMerged(connection, partitions, word, wanted);
+            } else {
+                Place first =
+                        word != null
+                                ? word.in(connection.client(), name)
+                                : TopicEnd.ofEach(connection, partitions).get(name).back(last());
+                printStream(
+                        connection,
+                        partitions,
+                        new TopicReaderOptions().setStart(first),
+                        0,
+                        wanted);
+            }
+        } finally {
+            root.flush();
+        }
+    }
+
+    private void check() {
+        output.check(spec.commandLine());
+        if (count != null && count < 1) {
+            throw usage("-n must be at least 1, got " + count);
+        }
+        if (untilIdle != null && !isFollowing) {
+            throw usage("--until-idle requires --follow");
+        }
+        if (topicOffset != null && from != null) {
+            throw usage("--offset cannot be combined with --from");
+        }
+        Limits.check(
+                spec.commandLine(),
+                "--offset",
+                topicOffset == null ? 0 : topicOffset,
+                0,
+                Long.MAX_VALUE);
+    }
+
+    private long last() {
+        return count == null ? LAST : count;
+    }
+
+    /** Prints what the partitions hold now, oldest first, and then follows them if asked to. */
+    private void printMerged(
+            ServerConnection connection,
+            TopicPartitions partitions,
+            PlaceParser word,
+            long wanted) {
+        if (word != null) {
+            word.checkAppliesTo(partitions);
+        }
+        var starts = new HashMap<Integer, Place>();
+        var ends = new HashMap<Integer, Place>();
+        long candidates = 0;
+        for (Map.Entry<String, TopicEnd> each :
+                TopicEnd.ofEach(connection, partitions).entrySet()) {
+            TopicEnd end = each.getValue();
+            Place start =
+                    word == null
+                            ? end.back(last())
+                            : word.isEnd()
+                                    ? end.place()
+                                    : word.in(connection.client(), each.getKey());
+            starts.put(starts.size(), start);
+            ends.put(ends.size(), end.place());
+            candidates += end.entriesFrom(start);
+        }
+        // Any partition may hold all of the last N entries, so N were read from each.
+        long surplus = word == null ? candidates - last() : 0;
+        int readBytes =
+                Math.max(READ_BYTES_MIN, Math.min(READ_BYTES_MAX, MERGED_BYTES_MAX / ends.size()));
+        var stored =
+                new TopicReaderOptions().setStarts(starts).setEnds(ends).setReadBytesMax(readBytes);
+        long left = wanted - printStream(connection, partitions, stored, surplus, wanted);
+        if (isFollowing && left > 0) {
+            printStream(connection, partitions, new TopicReaderOptions().setStarts(ends), 0, left);
+        }
+    }
+
+    /** Skips some entries, prints the next ones, and returns how many it has printed. */
+    private long printStream(
+            ServerConnection connection,
+            TopicPartitions partitions,
+            TopicReaderOptions start,
+            long skipped,
+            long wanted) {
+        TopicReader reader =
+                connection
+                        .client()
+                        .reader(
+                                partitions.name(),
+                                start.setTopicId(TopicPartitions.idIn(partitions.state()))
+                                        .setEndingAtEnd(!isFollowing)
+                                        .setRetriesMax(
+                                                isFollowing ? FOLLOWING_RETRIES_MAX : RETRIES_MAX));
+        reader.missedHandler(
+                missed ->
+                        root.note(
+                                "%,d entries were removed by the topic's retention rule or given up; resuming after them"
+                                        .formatted(missed)));
+        boolean mayIdle = untilIdle != null && start.getEnds().isEmpty();
+        long printed = 0;
+        try (EntryQueue entries = new EntryQueue(reader)) {
+            for (long read = 0; printed < wanted; read++) {
+                if (entries.isEmpty()) {
+                    root.flush();
+                }
+                Optional<Entry> entry = mayIdle ? entries.take(untilIdle) : entries.take();
+                if (entry.isEmpty()) {
+                    break;
+                }
+                if (read >= skipped) {
+                    output.print(
+                            root,
+                            entry.get(),
+                            partitions.showsPartition() || entry.get().partition() > 0);
+                    printed++;
+                }
+            }
+        }
+        return printed;
+    }
+
+    private CommandLine.ParameterException usage(String message) {
+        return new CommandLine.ParameterException(spec.commandLine(), message);
+    }
+}

@@ -1,0 +1,154 @@
+package io.walrus.cli.group;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.client.Place;
+import io.walrus.client.TopicGroupOptions;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Reply;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus group create TOPIC GROUP}. */
+@CommandLine.Command(
+        name = "create",
+        description = "Create a group, or change the settings of an existing one.",
+        mixinStandardHelpOptions = true)
+final class GroupCreateCommand implements Runnable {
+
+    @ParentCommand private GroupsCommand parent;
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private GroupName group;
+
+    @Option(
+            names = "--from",
+            paramLabel = "POSITION",
+            description =
+                    "Where a new group starts: offset:N, beginning, end, or a time such as"
+                            + " -1h. It does not move an existing group. Default: beginning.")
+    private String from;
+
+    @Option(
+            names = "--deliveries",
+            paramLabel = "N",
+            description =
+                    "Dead-letter an entry after N deliveries without an"
+                            + " acknowledgement, or never if N is 0. Default for a new group: 10.")
+    private Integer deliveries;
+
+    @Option(
+            names = "--dead-letters",
+            paramLabel = "NAME",
+            description =
+                    "The topic that receives dead letters. Default for a new group: TOPIC.GROUP.dead.")
+    private String deadLetters;
+
+    @Option(
+            names = "--by-key",
+            description =
+                    "Deliver entries that have the same key one at a time, in"
+                            + " order. This can only be set for a new group.")
+    private boolean isByKey;
+
+    @Override
+    public void run() {
+        CommandLine command = spec.commandLine();
+        group.check(command);
+        PlaceParser place = PlaceParser.parse(command, "--from", from == null ? "beginning" : from);
+        ServerConnection connection = parent.root().connect(command, server);
+        Map<String, Place> starts = new LinkedHashMap<>();
+        String outcome = "OK";
+        if (from == null) {
+            starts.put(group.topic(), Place.FIRST);
+        } else {
+            TopicPartitions partitions = TopicPartitions.of(connection, group.topic());
+            place.checkAppliesTo(partitions);
+            for (String partition : partitions.names()) {
+                Place start = place.in(connection.client(), partition);
+                String checked = checkStart(connection, partition, start, place.isFixed());
+                outcome = outcome.equals("OK") ? checked : outcome;
+                starts.put(partition, start);
+            }
+        }
+        var options = new TopicGroupOptions().setOrderedByKey(isByKey);
+        if (deliveries != null) {
+            options.setDeliveriesMax(deliveries);
+        }
+        if (deadLetters != null) {
+            options.setDeadLetters(deadLetters);
+        }
+        try {
+            starts.forEach(
+                    (partition, start) ->
+                            ServerConnection.await(
+                                    connection
+                                            .client()
+                                            .group(partition, group.name())
+                                            .create(options.setStart(start))));
+        } catch (IllegalArgumentException illegal) {
+            throw new CommandLine.ParameterException(command, illegal.getMessage());
+        }
+        parent.root().note(outcome);
+    }
+
+    /**
+     * Returns what to print on success. This command does not move an existing group, but scripts
+     * repeat the command that created it. So the command fails only if it cannot be such a
+     * repetition.
+     */
+    private String checkStart(
+            ServerConnection connection, String partition, Place start, boolean isFixed) {
+        var question = new GroupCommand.State(partition, group.name());
+        Reply reply = connection.ask(question);
+        if (reply instanceof Reply.Err err) {
+            return switch (err.code()) {
+                case NO_GROUP, NO_TOPIC -> "OK";
+                case FORBIDDEN ->
+                        ("warning: this token is not allowed to check whether %s"
+                                        + " already existed; if it did, --from was not applied")
+                                .formatted(group);
+                default -> throw ServerConnection.refused(err);
+            };
+        }
+        var state = new JsonObject(((Reply.Json) reply).text());
+        var position = new Place(state.getInteger("segment"), state.getLong("offset"));
+        String where = position + (partition.equals(group.topic()) ? "" : " in " + partition);
+        String cure =
+                "To move it, run 'walrus group move %s %s POSITION --yes'"
+                        .formatted(group.topic(), group.name());
+        if (!mayBeRepetition(state, position, start, isFixed)) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    ("%s already exists and is at %s, and --from %s cannot move it, so nothing was changed."
+                                    + " %s. To change only its settings, omit --from")
+                            .formatted(group, where, from, cure));
+        }
+        return "warning: --from %s was not applied, because %s already exists; it stays at %s. %s"
+                .formatted(from, group, where, cure);
+    }
+
+    /** It is unknown which place {@code end} or a time meant when the group was created. */
+    private static boolean mayBeRepetition(
+            JsonObject state, Place position, Place start, boolean isFixed) {
+        if (!isFixed) {
+            return true;
+        }
+        // The start is unknown once a node of an earlier release has coordinated the group.
+        return state.containsKey("start_segment")
+                ? start.equals(
+                        new Place(state.getInteger("start_segment"), state.getLong("start_offset")))
+                : start.compareTo(position) <= 0;
+    }
+}

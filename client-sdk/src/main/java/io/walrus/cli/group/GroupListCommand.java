@@ -1,0 +1,174 @@
+package io.walrus.cli.group;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
+import io.walrus.cli.output.FormatOption;
+import io.walrus.cli.output.OutputFormat;
+import io.walrus.cli.output.TextTable;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Reply;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus group list [TOPIC]}. */
+@CommandLine.Command(
+        name = "list",
+        description = "List groups with their backlogs, and Kafka consumer groups with their lag.",
+        mixinStandardHelpOptions = true)
+final class GroupListCommand implements Runnable {
+
+    private static final Set<ErrorCode> OMITTED =
+            Set.of(ErrorCode.NO_TOPIC, ErrorCode.NO_GROUP, ErrorCode.FORBIDDEN);
+
+    @ParentCommand private GroupsCommand parent;
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "TOPIC",
+            description =
+                    "The name of the topic, or one of its partitions, as in orders@2. Default: all topics.")
+    private @Nullable String topic;
+
+    @Mixin private FormatOption output;
+
+    @Override
+    public void run() {
+        String one =
+                topic == null ? null : WalrusCommand.topicOrPartition(spec.commandLine(), topic);
+        ServerConnection connection = parent.root().connect(spec.commandLine(), server);
+        List<String> topics = one == null ? TopicStates.names(connection) : List.of(one);
+        JsonArray groups = groupsOf(connection, topics);
+        List<KafkaGroups> kafka =
+                kafkaGroupsOf(connection, topics).stream()
+                        .filter(found -> !found.isEmpty())
+                        .toList();
+        if (output.format() == OutputFormat.JSON) {
+            kafka.forEach(found -> groups.addAll(found.json()));
+            parent.root().writeLine(groups.encode());
+        } else if (groups.isEmpty() && kafka.isEmpty()) {
+            parent.root()
+                    .note(
+                            one == null
+                                    ? "EMPTY: no groups; create one with 'walrus group create TOPIC GROUP'"
+                                    : "EMPTY: " + topic + " has no groups");
+        } else if (groups.isEmpty()) {
+            parent.root().writeLine(KafkaGroups.table(kafka, one == null));
+        } else {
+            parent.root()
+                    .writeLine(
+                            table(groups, one == null)
+                                    + (kafka.isEmpty()
+                                            ? ""
+                                            : "\n\n" + KafkaGroups.table(kafka, one == null)));
+        }
+    }
+
+    private JsonArray groupsOf(ServerConnection connection, List<String> topics) {
+        List<GroupCommand.State> questions = new ArrayList<>();
+        askEach(
+                connection,
+                topics.stream().map(GroupCommand.Names::new).toList(),
+                (names, json) ->
+                        new JsonArray(json)
+                                .forEach(
+                                        name ->
+                                                questions.add(
+                                                        new GroupCommand.State(
+                                                                names.topic(), name.toString()))));
+        var groups = new JsonArray();
+        askEach(connection, questions, (state, json) -> groups.add(new JsonObject(json)));
+        return groups;
+    }
+
+    /**
+     * A list of all groups continues after an error, and omits what was deleted or may not be seen.
+     */
+    private <C extends Command.OnTopic> void askEach(
+            ServerConnection connection, List<C> questions, BiConsumer<C, String> answered) {
+        TopicStates.pipelined(
+                questions,
+                connection.client()::send,
+                (question, reply) -> {
+                    if (!(reply instanceof Reply.Err err)) {
+                        answered.accept(question, ((Reply.Json) reply).text());
+                    } else if (topic != null) {
+                        throw ServerConnection.refused(err);
+                    } else if (!OMITTED.contains(err.code())) {
+                        parent.root()
+                                .note(
+                                        "warning: a group of %s is missing from this output: %s"
+                                                .formatted(question.topic(), err.message()));
+                    }
+                });
+    }
+
+    private List<KafkaGroups> kafkaGroupsOf(ServerConnection connection, List<String> topics) {
+        List<TopicPartitions> partitions = new ArrayList<>();
+        TopicStates.of(connection, topics)
+                .forEach((name, state) -> partitions.add(new TopicPartitions(name, state)));
+        return KafkaGroups.of(connection, partitions, parent.root()::note);
+    }
+
+    private static String table(JsonArray groups, boolean showsTopic) {
+        TextTable table =
+                (showsTopic ? new TextTable().words("TOPIC") : new TextTable())
+                        .words("GROUP")
+                        .numbers("WAITING")
+                        .numbers("TAKEN")
+                        .numbers("OVERDUE")
+                        .numbers("REDELIVERED")
+                        .numbers("DEAD")
+                        .numbers("MISSED")
+                        .numbers("OLDEST")
+                        .words("ORDER");
+        boolean isAnyDelayed =
+                groups.stream().anyMatch(group -> ((JsonObject) group).getLong("delayed", 0L) > 0);
+        if (isAnyDelayed) {
+            table.numbers("DELAYED");
+        }
+        for (Object one : groups) {
+            var group = (JsonObject) one;
+            List<Object> row =
+                    new ArrayList<>(
+                            Arrays.asList(
+                                    group.getString("group"),
+                                    group.getValue("waiting"),
+                                    group.getValue("taken"),
+                                    group.getValue("overdue"),
+                                    group.getValue("redelivered"),
+                                    group.getValue("dead_letters"),
+                                    group.getValue("missed", 0),
+                                    Duration.ofMillis(group.getLong("oldest_millis")).toSeconds()
+                                            + "s",
+                                    group.getBoolean("by_key", false) ? "by key" : "-"));
+            if (showsTopic) {
+                row.add(0, group.getString("topic"));
+            }
+            if (isAnyDelayed) {
+                row.add(group.getValue("delayed", 0));
+            }
+            table.row(row.toArray());
+        }
+        return table.text();
+    }
+}

@@ -1,0 +1,119 @@
+package io.walrus.cli.group;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
+import io.walrus.client.Place;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus group move TOPIC GROUP POSITION}. */
+@CommandLine.Command(
+        name = "move",
+        aliases = "seek",
+        description = "Move a group to an offset or a time, to replay or skip entries.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "Entries before that position count as done, even if a worker has not finished them. All later entries are delivered as if they were new. Workers may keep running."
+        })
+final class GroupMoveCommand implements Runnable {
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private GroupName group;
+
+    @Parameters(
+            index = "2",
+            paramLabel = "POSITION",
+            description =
+                    "The next entry to deliver: offset:N, beginning, end, or a time such as -1h.")
+    private String text;
+
+    @Option(
+            names = "--yes",
+            description =
+                    "Confirm the move, which discards the group's progress. This option or --dry-run is required.")
+    private boolean isConfirmed;
+
+    @Option(
+            names = "--dry-run",
+            description =
+                    "Show where the group is and where it would continue, without changing anything.")
+    private boolean isTrial;
+
+    /** The move in one partition. */
+    private record Step(long topicId, String partition, Place from, Place to) {}
+
+    @Override
+    public void run() {
+        CommandLine command = spec.commandLine();
+        group.check(command);
+        PlaceParser place = PlaceParser.parseUnambiguous(command, "POSITION", text);
+        if (!isConfirmed && !isTrial) {
+            throw new CommandLine.ParameterException(
+                    command,
+                    "this discards the progress of %s; add --yes to confirm, or --dry-run to see the positions"
+                            .formatted(group));
+        }
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        ServerConnection connection = root.connect(command, server);
+        for (Step step : plan(connection, place)) {
+            String what =
+                    "group %s of %s from %s to %s"
+                            .formatted(group.name(), step.partition(), step.from(), step.to());
+            if (isTrial) {
+                root.writeLine("would move " + what);
+            } else {
+                connection.call(
+                        step.topicId(),
+                        new GroupCommand.Move(
+                                step.partition(),
+                                group.name(),
+                                step.to().segment(),
+                                step.to().offset()));
+                root.note("OK: moved " + what);
+            }
+        }
+    }
+
+    /** Looks up every partition first, so that a failed look-up moves nothing. */
+    private List<Step> plan(ServerConnection connection, PlaceParser place) {
+        TopicPartitions partitions = TopicPartitions.of(connection, group.topic());
+        place.checkAppliesTo(partitions);
+        var steps = new ArrayList<Step>();
+        partitions
+                .states(connection)
+                .forEach(
+                        (partition, state) -> {
+                            JsonObject now =
+                                    ServerConnection.json(
+                                            (Reply.Json)
+                                                    connection.call(
+                                                            new GroupCommand.State(
+                                                                    partition, group.name())));
+                            Place to = place.in(connection.client(), partition);
+                            Place start = TopicStates.start(state);
+                            steps.add(
+                                    new Step(
+                                            TopicPartitions.idIn(state),
+                                            partition,
+                                            new Place(
+                                                    now.getInteger("segment"),
+                                                    now.getLong("offset")),
+                                            to.compareTo(start) < 0 ? start : to));
+                        });
+        return steps;
+    }
+}

@@ -1,0 +1,92 @@
+package io.walrus.cli.group;
+
+import io.walrus.cli.command.OutputOptions;
+import io.walrus.cli.command.PartitionOption;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.input.DurationConverter;
+import io.walrus.client.TakeOptions;
+import io.walrus.client.TakenEntry;
+import io.walrus.client.TopicGroup;
+import java.time.Duration;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus group take TOPIC GROUP}. */
+@CommandLine.Command(
+        name = "take",
+        description = "Take entries from a group, print them, and acknowledge them.",
+        mixinStandardHelpOptions = true)
+final class GroupTakeCommand implements Runnable {
+
+    @ParentCommand private GroupsCommand parent;
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private GroupName group;
+
+    @Option(
+            names = {"-n", "--count"},
+            paramLabel = "N",
+            defaultValue = "1",
+            description = "Maximum number of entries to take, from 1 to 2000. Default: 1.")
+    private int count;
+
+    @Option(
+            names = "--wait",
+            paramLabel = "TIME",
+            defaultValue = "0",
+            converter = DurationConverter.class,
+            description =
+                    "How long to wait if no entry is available, up to one minute. Default: do not wait.")
+    private Duration wait;
+
+    @Option(
+            names = "--give-back",
+            description =
+                    "Return the entries to the group instead of acknowledging them."
+                            + " This delivery still counts toward the delivery limit.")
+    private boolean isGivenBack;
+
+    @Mixin private OutputOptions output;
+    @Mixin private PartitionOption partition;
+
+    @Override
+    public void run() {
+        CommandLine command = spec.commandLine();
+        group.select(command, partition).check(command);
+        output.check(command);
+        ServerConnection connection = parent.root().connect(command, server);
+        boolean isPartitioned =
+                output.needsRecords()
+                        && TopicPartitions.of(connection, group.topic()).showsPartition();
+        TopicGroup workers = group.in(connection);
+        List<TakenEntry> taken;
+        try {
+            taken =
+                    ServerConnection.await(
+                            workers.take(
+                                    new TakeOptions()
+                                            .setEntriesMax(count)
+                                            .setWaitMillis(Math.toIntExact(wait.toMillis()))));
+        } catch (IllegalArgumentException | ArithmeticException illegal) {
+            throw new CommandLine.ParameterException(command, illegal.getMessage());
+        }
+        if (taken.isEmpty()) {
+            parent.root().note("EMPTY: no entries are available for " + group);
+            return;
+        }
+        taken.forEach(entry -> output.print(parent.root(), entry, isPartitioned));
+        parent.root().flush();
+        if (isGivenBack) {
+            ServerConnection.await(workers.giveBack(taken, 0, "by hand"));
+        } else {
+            ServerConnection.await(workers.acknowledge(taken));
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package io.walrus.cli.output;
+
+import io.walrus.client.WalrusClientException;
+import java.io.IOException;
+
+/** Ends a command with one line for a person and an exit code for a script. */
+public final class CliFailure extends RuntimeException {
+
+    private static final long serialVersionUID = 1;
+
+    /** As Linux and macOS call it. */
+    private static final String BROKEN_PIPE = "Broken pipe";
+
+    private static final String READER_GONE =
+            "cannot write to standard output: the pipe was closed";
+
+    private final int exitCode;
+
+    public CliFailure(int exitCode, String message) {
+        super(FailureWording.inCommands(message), null, false, false);
+        this.exitCode = exitCode;
+    }
+
+    public static CliFailure of(WalrusClientException failure) {
+        return of("", failure);
+    }
+
+    public static CliFailure of(String before, WalrusClientException failure) {
+        String error = FailureWording.withoutRequest(String.valueOf(failure.getMessage()));
+        return switch (failure.kind()) {
+            case REFUSED -> new CliFailure(ExitCode.REFUSED, before + "ERR " + error);
+            case INVALID, MALFORMED -> new CliFailure(ExitCode.REFUSED, before + error);
+            case CANNOT_CONNECT, INTERRUPTED, CONNECTION_LOST, TIMED_OUT, OVERLOADED, CLOSED ->
+                    new CliFailure(ExitCode.UNREACHABLE, before + error);
+        };
+    }
+
+    /** Output that cannot be written, because whoever read it is gone or for some other reason. */
+    public static CliFailure ofOutput(IOException failure) {
+        return BROKEN_PIPE.equals(failure.getMessage())
+                ? new CliFailure(ExitCode.REFUSED, READER_GONE)
+                : new CliFailure(
+                        ExitCode.REFUSED,
+                        "cannot write to standard output: " + failure.getMessage());
+    }
+
+    /** Whether the reader of the output has seen enough, as {@code head} has. */
+    public boolean isReaderGone() {
+        return getMessage().equals(READER_GONE);
+    }
+
+    public int exitCode() {
+        return exitCode;
+    }
+}

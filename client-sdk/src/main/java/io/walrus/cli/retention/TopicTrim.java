@@ -1,0 +1,109 @@
+package io.walrus.cli.retention;
+
+import io.walrus.cli.command.PartitionOption;
+import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.EntryWriter;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.client.OffsetRange;
+import io.walrus.protocol.RecordCommand;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The arguments and the work that {@code topic trim} and {@code topic purge} share. */
+final class TopicTrim {
+    @Mixin private PartitionOption partition;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    private String topic;
+
+    @Option(
+            names = "--yes",
+            description =
+                    "Confirm the removal, which cannot be undone. This option or --dry-run is required.")
+    private boolean isConfirmed;
+
+    @Option(
+            names = "--dry-run",
+            description = "Show what would be removed now, without changing anything.")
+    private boolean isTrial;
+
+    /** What is removed from one partition. */
+    private record Cut(String name, long topicId, long offset, long entries) {
+        String text() {
+            return "%s before offset %d of %s"
+                    .formatted(EntryWriter.counted(entries), offset, name);
+        }
+    }
+
+    /**
+     * @param removed describes the removed entries, given the name of the topic
+     */
+    void run(
+            CommandSpec spec,
+            ServerOptions server,
+            PlaceParser place,
+            UnaryOperator<String> removed) {
+        CommandLine command = spec.commandLine();
+        String name = partition.select(command, topic);
+        if (!isConfirmed && !isTrial) {
+            throw new CommandLine.ParameterException(
+                    command,
+                    "this permanently removes %s; add --yes to confirm, or --dry-run to count them"
+                            .formatted(removed.apply(name)));
+        }
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        ServerConnection connection = root.connect(command, server);
+        for (Cut cut : plan(connection, TopicPartitions.of(connection, name), place)) {
+            if (isTrial) {
+                root.writeLine("would remove " + cut.text());
+                continue;
+            }
+            if (cut.entries() > 0) {
+                connection.call(cut.topicId(), new RecordCommand.Trim(cut.name(), cut.offset()));
+            }
+            root.note("OK: removed " + cut.text());
+        }
+    }
+
+    /** Looks up every partition first, so that a failed look-up removes nothing. */
+    private static List<Cut> plan(
+            ServerConnection connection, TopicPartitions partitions, PlaceParser place) {
+        place.checkAppliesTo(partitions);
+        var cuts = new ArrayList<Cut>();
+        partitions
+                .states(connection)
+                .forEach(
+                        (name, state) -> {
+                            long offset = place.offsetIn(connection.client(), name, state);
+                            OffsetRange range =
+                                    ServerConnection.await(connection.client().offsets(name));
+                            if (offset > range.end()) {
+                                throw new CliFailure(
+                                        ExitCode.REFUSED,
+                                        "the offset must not be beyond the end of %s, which is %d, got %d; nothing was removed"
+                                                .formatted(name, range.end(), offset));
+                            }
+                            cuts.add(
+                                    new Cut(
+                                            name,
+                                            TopicPartitions.idIn(state),
+                                            offset,
+                                            Math.max(0, offset - range.start())));
+                        });
+        return cuts;
+    }
+}

@@ -1,0 +1,123 @@
+package io.walrus.cli.topic;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
+import io.walrus.cli.input.Limits;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.output.FormatOption;
+import io.walrus.cli.output.OutputFormat;
+import io.walrus.cli.output.TextTable;
+import io.walrus.client.OffsetRange;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.RecordCommand;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus topic partitions TOPIC [N]}. */
+@CommandLine.Command(
+        name = "partitions",
+        description =
+                "Show a topic's partitions with their leaders and offsets, or add partitions.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "Partitions cannot be removed. Adding some moves no entries, but changes the partition of most keys,"
+                    + " so a key's new entries may be read before its older ones."
+        })
+final class TopicPartitionsCommand implements Runnable {
+
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
+    private String topic;
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "N",
+            description = "The new total number of partitions, up to 10000.")
+    private @Nullable Integer count;
+
+    @Mixin private FormatOption output;
+
+    @Override
+    public void run() {
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        String name = WalrusCommand.topic(spec.commandLine(), topic);
+        Limits.check(spec.commandLine(), "N", count == null ? 1 : count, 1, Partition.COUNT_MAX);
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        TopicPartitions partitions = TopicPartitions.of(connection, name);
+        if (count == null) {
+            JsonArray rows = describe(connection, partitions);
+            root.writeLine(output.format() == OutputFormat.JSON ? rows.encode() : table(rows));
+        } else if (count < partitions.count()) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "%s has %d partitions, and they cannot be removed. For fewer, export the topic and import it into a new one with --repartition"
+                            .formatted(name, partitions.count()));
+        } else if (count == partitions.count()) {
+            root.note("OK: %s already has %s.".formatted(name, TopicPartitions.counted(count)));
+        } else {
+            connection.call(
+                    TopicPartitions.idIn(partitions.state()),
+                    new RecordCommand.Partitions(name, count));
+            root.note(
+                    "OK: %s now has %d partitions instead of %d. Existing entries stay where they are, but most keys now map to a different partition."
+                            .formatted(name, count, partitions.count()));
+        }
+    }
+
+    private static JsonArray describe(ServerConnection connection, TopicPartitions partitions) {
+        Map<String, OffsetRange> ranges = TopicStates.offsets(connection, partitions.names());
+        var rows = new JsonArray();
+        partitions
+                .states(connection)
+                .forEach(
+                        (name, state) -> {
+                            var row =
+                                    new JsonObject()
+                                            .put("partition", Partition.of(name).index())
+                                            .put("leader", state.getValue("leader_node"));
+                            OffsetRange range = ranges.get(name);
+                            if (range != null) {
+                                row.put("start", range.start())
+                                        .put("end", range.end())
+                                        .put("entries", range.end() - range.start());
+                            }
+                            rows.add(row);
+                        });
+        return rows;
+    }
+
+    private static String table(JsonArray rows) {
+        TextTable table =
+                new TextTable()
+                        .numbers("PARTITION")
+                        .numbers("LEADER")
+                        .numbers("START")
+                        .numbers("END")
+                        .numbers("ENTRIES");
+        for (Object element : rows) {
+            var row = (JsonObject) element;
+            table.row(
+                    row.getValue("partition"),
+                    row.getValue("leader"),
+                    row.getValue("start"),
+                    row.getValue("end"),
+                    row.getValue("entries"));
+        }
+        return table.text();
+    }
+}

@@ -1,0 +1,52 @@
+package io.walrus.cli.topic;
+
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.protocol.Command;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus topic reads TOPIC RULE}. */
+@CommandLine.Command(
+        name = "reads",
+        description = {
+            "Set how 'walrus get' behaves when a node dies.",
+            "at-most-once never repeats an entry. at-least-once is faster, but may repeat"
+                    + " entries. as-node uses each node's --reads option.",
+            "Every rule can skip an entry whose reply is lost. For at-least-once processing,"
+                    + " use a group or a named cursor."
+        },
+        mixinStandardHelpOptions = true)
+final class TopicReadsCommand implements Runnable {
+
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
+    private String topic;
+
+    @Parameters(
+            paramLabel = "RULE",
+            description = "The rule: at-most-once, at-least-once or as-node.")
+    private String rule;
+
+    @Override
+    public void run() {
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        String name = WalrusCommand.topic(spec.commandLine(), topic);
+        root.connect(spec.commandLine(), server).call(reads(name));
+        root.note("OK");
+    }
+
+    private Command.Reads reads(String name) {
+        try {
+            return new Command.Reads(name, rule);
+        } catch (IllegalArgumentException refused) {
+            throw new ParameterException(spec.commandLine(), refused.getMessage());
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package io.walrus.cli.transfer;
+
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.util.zip.GZIPOutputStream;
+
+/** A file that an export appends to, after removing what an interrupted export left incomplete. */
+final class ExportFile implements AutoCloseable {
+
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    private final Path file;
+    private final FileChannel channel;
+    private final OutputStream out;
+
+    private ExportFile(Path file, boolean isZipped) throws IOException {
+        this.file = file;
+        channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        OutputStream plain = new BufferedOutputStream(Channels.newOutputStream(channel));
+        out = isZipped ? new GZIPOutputStream(plain, BUFFER_BYTES) : plain;
+    }
+
+    /**
+     * Repairs the end of the file and opens it.
+     *
+     * @param isZipped whether a new file is compressed
+     */
+    static ExportFile open(Path file, boolean isZipped, ExportEnd end) throws IOException {
+        GzipFile gzip = end.gzip();
+        if (end.isTorn()) {
+            if (gzip == null) {
+                truncate(file, end.keptBytes());
+            } else if (end.keptBytes() == gzip.verifiedBytes()) {
+                truncate(file, gzip.verifiedEnd());
+            } else {
+                rewrite(gzip, end.keptBytes());
+            }
+        }
+        var opened = new ExportFile(file, isZipped || gzip != null);
+        if (end.lacksNewline()) {
+            opened.out.write('\n');
+        }
+        return opened;
+    }
+
+    private static void truncate(Path file, long bytes) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.truncate(bytes);
+        }
+    }
+
+    /** A gzip member cannot be shortened in place, so a durable copy replaces the file. */
+    private static void rewrite(GzipFile gzip, long bytes) throws IOException {
+        Path file = gzip.path().toRealPath();
+        Path copy = file.resolveSibling(file.getFileName() + ".new");
+        Files.deleteIfExists(copy);
+        try {
+            try (InputStream in = gzip.open(bytes);
+                    var target = new ExportFile(copy, true)) {
+                var view = Files.getFileAttributeView(copy, PosixFileAttributeView.class);
+                if (view != null) {
+                    view.setPermissions(Files.getPosixFilePermissions(file));
+                }
+                in.transferTo(target.out);
+            }
+            Files.move(copy, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(copy);
+        }
+    }
+
+    OutputStream out() {
+        return out;
+    }
+
+    /** Returns when everything is on the disk. */
+    @Override
+    public void close() throws IOException {
+        try (channel) {
+            if (out instanceof GZIPOutputStream zipped) {
+                zipped.finish();
+            }
+            out.flush();
+            if (Files.isRegularFile(file)) {
+                channel.force(true);
+            }
+        }
+    }
+}

@@ -1,0 +1,295 @@
+package io.walrus.cli.transfer;
+
+import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.EntryQueue;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.EntryLine;
+import io.walrus.cli.output.EntryWriter;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.client.Entry;
+import io.walrus.client.Place;
+import io.walrus.client.RetryPolicy;
+import io.walrus.client.TopicReader;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Reply;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.GZIPOutputStream;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus topic export TOPIC FILE}: a topic as lines of JSON. */
+@CommandLine.Command(
+        name = "export",
+        description = "Export a topic's entries to a file, with their keys, headers and times.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "Each entry is written as one line of JSON:",
+            "  {\"segment\":1,\"offset\":0,\"time\":\"2026-03-01T12:30:00.123Z\",\"text\":\"two eggs\"}",
+            "An entry that is not valid UTF-8 has \"base64\" instead of \"text\". A record, or an entry of a partitioned topic, has \"walrus_format\":2 and further fields.",
+            "",
+            "The export moves no cursor, and omits entries that are appended"
+                    + " while it runs. If FILE already holds entries of the topic, the"
+                    + " export resumes after the last one. Run the same command again to"
+                    + " finish an interrupted export or to add new entries."
+        })
+public final class TopicExportCommand implements Runnable {
+
+    private static final String STANDARD_OUTPUT = "-";
+    private static final int READ_BYTES_MAX = 1 << 20;
+
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "TOPIC",
+            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    private String topic;
+
+    @Parameters(
+            index = "1",
+            paramLabel = "FILE",
+            description =
+                    "The file to write, or - for standard output. It is compressed if its name ends in .gz.")
+    private String file;
+
+    @Option(
+            names = "--from",
+            paramLabel = "POSITION",
+            description = "Where to start: offset:N or a time such as -1h. Default: beginning.")
+    private String from;
+
+    @Option(names = "--gzip", description = "Compress with gzip, regardless of the file name.")
+    private boolean isGzip;
+
+    /**
+     * One partition, and the range of it that is exported.
+     *
+     * @param topicId of the partition that had the name when the export began
+     */
+    private record Range(String name, long topicId, Place start, Place end) {}
+
+    @Override
+    public void run() {
+        String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
+        if (!file.equals(STANDARD_OUTPUT)) {
+            file = root().file(spec.commandLine(), file).toString();
+        }
+        PlaceParser start =
+                from == null ? null : PlaceParser.parse(spec.commandLine(), "--from", from);
+        ServerConnection connection = root().connect(spec.commandLine(), server);
+        TopicPartitions partitions = TopicPartitions.of(connection, name);
+        if (start != null) {
+            start.checkAppliesTo(partitions);
+        }
+        try {
+            if (file.equals(STANDARD_OUTPUT)) {
+                OutputStream out = root().streams().out();
+                GZIPOutputStream zipped = isGzip ? new GZIPOutputStream(out) : null;
+                write(
+                        connection,
+                        ranges(connection, partitions, start, Map.of()),
+                        zipped == null ? out : zipped);
+                if (zipped != null) {
+                    zipped.finish();
+                }
+                out.flush();
+            } else {
+                writeFile(connection, partitions, start);
+            }
+        } catch (IOException failure) {
+            throw file.equals(STANDARD_OUTPUT)
+                    ? CliFailure.ofOutput(failure)
+                    : new CliFailure(
+                            ExitCode.REFUSED,
+                            "cannot write %s: %s; run the same command again to resume"
+                                    .formatted(file, failure.getMessage()));
+        }
+    }
+
+    private static Place start(ServerConnection connection, String name, PlaceParser from) {
+        // The first entry that is still there.
+        return from == null
+                ? ServerConnection.await(connection.client().placeAt(name, Instant.EPOCH))
+                : from.in(connection.client(), name);
+    }
+
+    private void writeFile(
+            ServerConnection connection, TopicPartitions partitions, PlaceParser from)
+            throws IOException {
+        boolean isZipped = isGzip || file.endsWith(".gz");
+        ExportEnd end = ExportEnd.find(Path.of(file), isZipped);
+        // With several partitions, --from still applies to those that the file has not reached.
+        if (from != null && !end.lasts().isEmpty() && !partitions.isSeveral()) {
+            throw new CliFailure(
+                    ExitCode.USAGE,
+                    file
+                            + " already holds entries, and the export would resume after them; omit --from, or choose another file");
+        }
+        List<Range> ranges = ranges(connection, partitions, from, end.lasts());
+        if (partitions.isSeveral() && !end.lasts().isEmpty()) {
+            root().note("resuming after the last entry of each partition in " + file);
+        } else {
+            end.lasts()
+                    .values()
+                    .forEach(
+                            last ->
+                                    root().note(
+                                                    "resuming after entry "
+                                                            + last.place()
+                                                            + " of "
+                                                            + file));
+        }
+        try (ExportFile target = ExportFile.open(Path.of(file), isZipped, end)) {
+            if (end.isTorn()) {
+                root().note("removed the incomplete end of " + file);
+            }
+            write(connection, ranges, target.out());
+        }
+    }
+
+    /** Finds where each partition starts and ends, before anything is written. */
+    private List<Range> ranges(
+            ServerConnection connection,
+            TopicPartitions partitions,
+            PlaceParser from,
+            Map<Integer, EntryLine> lasts) {
+        var unmatched = new TreeMap<>(lasts);
+        var ranges = new ArrayList<Range>();
+        partitions
+                .states(connection)
+                .forEach(
+                        (name, state) -> {
+                            long topicId = TopicPartitions.idIn(state);
+                            EntryLine last = unmatched.remove(Partition.of(name).index());
+                            if (last != null) {
+                                checkIsOf(connection, name, topicId, last);
+                            }
+                            Place start =
+                                    last == null
+                                            ? start(connection, name, from)
+                                            : new Place(
+                                                    last.place().segment(),
+                                                    last.place().offset() + 1);
+                            Place end =
+                                    ServerConnection.await(
+                                            RetryPolicy.REPEATABLE.retry(
+                                                    connection.timer(),
+                                                    () -> connection.client().end(name)));
+                            ranges.add(new Range(name, topicId, start, end));
+                        });
+        if (!unmatched.isEmpty()) {
+            throw new CliFailure(
+                    ExitCode.USAGE,
+                    "%s holds entries of partition %d, which is not part of %s; nothing was written. Choose another file"
+                            .formatted(file, unmatched.firstKey(), partitions.name()));
+        }
+        return ranges;
+    }
+
+    /** A topic of that name may have been deleted and created again. */
+    private void checkIsOf(ServerConnection connection, String name, long topicId, EntryLine last) {
+        EntryLine there =
+                EntryQueue.entryAt(connection.client(), name, topicId, last.place())
+                        .map(entry -> EntryLine.of(entry.place(), entry.stored(), null))
+                        .orElse(null);
+        if (there == null && isRemoved(connection, name, last.place())) {
+            // What the topic keeps begins later; the note at the end says so.
+            return;
+        }
+        boolean isSame =
+                there != null
+                        && there.payload().equals(last.payload())
+                        && (last.time() == null
+                                || there.time() == null
+                                || last.time().equals(there.time()));
+        if (!isSame) {
+            throw new CliFailure(
+                    ExitCode.USAGE,
+                    ("%s ends with entry %s, but topic %s has a different entry or no entry"
+                                    + " at that place; nothing was written. Choose another file")
+                            .formatted(file, last.place(), name));
+        }
+    }
+
+    /** A reader skips removed entries, and can count them only while the cluster remembers them. */
+    private static boolean isRemoved(ServerConnection connection, String name, Place place) {
+        return connection.ask(new Command.ReadTimed(name, place.segment(), place.offset(), 1))
+                        instanceof Reply.Err err
+                && err.code() == ErrorCode.GONE;
+    }
+
+    private void write(ServerConnection connection, List<Range> ranges, OutputStream out)
+            throws IOException {
+        long count = 0;
+        boolean hasTimes = true;
+        for (Range range : ranges) {
+            TopicReader reader =
+                    connection
+                            .client()
+                            .reader(
+                                    range.name(),
+                                    EntryQueue.range(
+                                                    range.name(),
+                                                    range.topicId(),
+                                                    range.start(),
+                                                    range.end())
+                                            .setReadBytesMax(READ_BYTES_MAX));
+            var hasMissed = new AtomicBoolean();
+            reader.missedHandler(missed -> hasMissed.set(true));
+            Integer partition = TopicPartitions.numberIn(range.name());
+            try (var entries = new EntryQueue(reader)) {
+                Optional<Entry> next = entries.take();
+                if (next.map(Entry::place).orElse(range.end()).compareTo(range.start()) > 0
+                        && isRemoved(connection, range.name(), range.start())) {
+                    hasMissed.set(true);
+                }
+                for (; next.isPresent(); next = entries.take(), count++) {
+                    EntryLine line =
+                            EntryLine.of(next.get().place(), next.get().stored(), partition);
+                    hasTimes &= line.time() != null;
+                    out.write(line.write().getBytes());
+                    out.write('\n');
+                }
+            }
+            if (hasMissed.get()) {
+                root().note(
+                                "some entries after %s are missing because %s no longer retains them"
+                                        .formatted(
+                                                range.start(),
+                                                ranges.size() == 1 ? "the topic" : range.name()));
+            }
+        }
+        root().note(
+                        "Exported %s%s."
+                                .formatted(
+                                        EntryWriter.counted(count),
+                                        hasTimes
+                                                ? ""
+                                                : " without their times, which this server does not report"));
+    }
+
+    private WalrusCommand root() {
+        return WalrusCommand.rootOf(spec);
+    }
+}

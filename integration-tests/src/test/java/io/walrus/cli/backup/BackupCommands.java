@@ -1,0 +1,161 @@
+package io.walrus.cli.backup;
+
+import io.vertx.core.Future;
+import io.walrus.cli.CliStreams;
+import io.walrus.cli.connection.FrameLimit;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** Runs the classes behind the backup commands, with another connection and clock. */
+public final class BackupCommands {
+
+    /** Each call blocks until the simulation has answered it. */
+    public interface Connection {
+        Reply ask(Command command);
+
+        void pause(long millis);
+
+        long nanoTime();
+    }
+
+    /**
+     * How a command has ended.
+     *
+     * @param snapshot the number of the snapshot that the command wrote or read, or 0 if it failed
+     * @param messages its warnings and its error
+     */
+    public record Result(int snapshot, String messages) {
+        public boolean isDone() {
+            return snapshot > 0;
+        }
+    }
+
+    private interface Work {
+        int run(CliStreams streams) throws IOException;
+    }
+
+    private record OneThread(Connection connection) implements BackupCalls.Link {
+        @Override
+        public Future<Reply> send(Command command) {
+            return Future.succeededFuture(connection.ask(command));
+        }
+
+        @Override
+        public Future<?> pause(long millis) {
+            connection.pause(millis);
+            return Future.succeededFuture();
+        }
+
+        @Override
+        public long nanoTime() {
+            return connection.nanoTime();
+        }
+
+        @Override
+        public int threads() {
+            return 1;
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    private final Path dir;
+
+    public BackupCommands(Path dir) {
+        this.dir = dir;
+    }
+
+    public Result backUp(Connection connection) {
+        return run(
+                streams -> {
+                    try (var directory = BackupDirectory.forWriting(dir)) {
+                        var options = new BackupRun.Options(false, false, false);
+                        return new BackupRun(calls(connection), directory, streams, options)
+                                .run(new UUID(0, directory.nextNumber()), Instant.EPOCH)
+                                .number();
+                    }
+                });
+    }
+
+    /**
+     * Restores a snapshot.
+     *
+     * @param names the new name of each topic, or none for the whole cluster
+     */
+    public Result restore(Connection connection, int snapshot, Map<String, String> names) {
+        return run(
+                streams -> {
+                    try (var directory = BackupDirectory.forReading(dir)) {
+                        var topics = new RestoredTopics(new TreeMap<>(names), false);
+                        var limit = new FrameLimit(1 << 20, 0);
+                        return new RestoreRun(calls(connection), limit, directory, topics, streams)
+                                .run(OptionalInt.of(snapshot))
+                                .number();
+                    }
+                });
+    }
+
+    public static boolean abortRestore(Connection connection) {
+        return RestoreRun.abort(calls(connection));
+    }
+
+    /** Keeps the newest snapshots, and verifies them. */
+    public Result prune(int keptCount) {
+        return run(
+                streams -> {
+                    try (var directory = BackupDirectory.forPruning(dir)) {
+                        var prune = new PruneRun(directory);
+                        prune.delete(prune.expired(keptCount, Duration.ZERO, Instant.EPOCH), false);
+                    }
+                    try (var directory = BackupDirectory.forReading(dir)) {
+                        new BackupCheck(directory, streams).verify(directory.numbers());
+                        return directory.numbers().last();
+                    }
+                });
+    }
+
+    private static BackupCalls calls(Connection connection) {
+        return new BackupCalls(new OneThread(connection));
+    }
+
+    private Result run(Work work) {
+        var messages = new ByteArrayOutputStream();
+        var err = new PrintStream(messages, true, StandardCharsets.UTF_8);
+        int snapshot = 0;
+        try {
+            snapshot =
+                    work.run(
+                            new CliStreams(
+                                    InputStream.nullInputStream(),
+                                    OutputStream.nullOutputStream(),
+                                    err,
+                                    false,
+                                    false,
+                                    false,
+                                    false,
+                                    StandardCharsets.UTF_8,
+                                    dir));
+        } catch (CliFailure failure) {
+            err.println(failure.getMessage());
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+        return new Result(snapshot, messages.toString(StandardCharsets.UTF_8));
+    }
+}
