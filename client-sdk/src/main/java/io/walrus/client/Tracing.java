@@ -22,6 +22,36 @@ import org.jspecify.annotations.Nullable;
  * raises a cluster's feature level. Plain entries therefore get headers only if the application has
  * set a policy. Each call uses the tracer of the caller's context, because the client of an
  * embedded node may belong to another Vert.x instance.
+ *
+ * <ul>
+ *   <li>{@code messaging.system}, {@code peer.service}: {@code walrus}
+ *   <li>{@code messaging.operation.type}: {@code send} or {@code process}
+ *   <li>{@code messaging.destination.name}: the topic
+ *   <li>{@code server.address}, {@code server.port}: the client's first address; absent for an
+ *       in-process client
+ *   <li>{@code messaging.batch.message_count}: the number of entries, if an append has several
+ *   <li>{@code messaging.destination.partition.id}, {@code messaging.message.id}: the partition and
+ *       the place of a delivered entry
+ *   <li>{@code messaging.consumer.group.name}, {@code messaging.walrus.delivery_count}: the group,
+ *       and the number of this delivery
+ *   <li>{@code error.type}: after a failure: the error code, the kind of client failure, or the
+ *       exception's class
+ * </ul>
+ *
+ * <ul>
+ *   <li>{@code walrus_send}, producer: each call that appends, each write to a {@code TopicWriter},
+ *       and each {@code send} or {@code publish} on the durable event bus
+ *   <li>{@code walrus_receive}, consumer: each delivery to a {@code GroupWorker} or to a consumer
+ *       of the durable event bus
+ *   <li>{@code walrus_receive}, consumer: each delivery by a {@code TopicReader} or a {@code
+ *       GroupStream}
+ * </ul>
+ *
+ * <p>If the headers might make an append exceed {@code frameBytesMax}, it is stored without them,
+ * and the trace ends at the producer.
+ *
+ * <p>A consumer of the durable event bus also gets a short span for each message that it skips,
+ * such as a published message that reaches a consumer of sent ones.
  */
 final class Tracing {
 

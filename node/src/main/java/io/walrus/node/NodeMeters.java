@@ -18,6 +18,9 @@ import java.util.Objects;
  * <p>These are the meters of the node's {@code /metrics} page, except those of the JVM, and they do
  * not need an HTTP port. Each has the tag {@code node}, so several nodes can share a registry. The
  * meters are removed when the node stops.
+ *
+ * <p>{@code walrus.disk.free} queries the file system, so scrape the registry outside the event
+ * loop.
  */
 public final class NodeMeters implements MeterBinder {
 

@@ -3,6 +3,19 @@ package io.walrus.wal;
 /**
  * The way in which the log reads and writes its topic files. All backends use the same file format,
  * so you can switch between them whenever you open a log.
+ *
+ * <p>On Java 24, the JVM prints a harmless warning about {@code sun.misc.Unsafe} when the first log
+ * opens, because the log uses that class to unmap files before Java 25. {@code
+ * --sun-misc-unsafe-memory-access=allow} suppresses it.
+ *
+ * <p>{@code IO_URING} needs Linux 5.9 or newer on x86-64, with {@code /proc} mounted. It also needs
+ * {@code io.netty:netty-transport-native-io_uring:linux-x86_64}. The runnable jar includes this
+ * library, but an application must add it. Netty 4.2.13 (Vert.x 5.0.12) to 4.2.17 (Vert.x 5.1.6) is
+ * supported, and all Netty jars must have the same version.
+ *
+ * <p>If the kernel or a container forbids io_uring, or Netty is incompatible, {@code Wal.open}
+ * fails and gives the reason. To check in advance, call {@code Wal.obstacle(Backend.IO_URING)} or
+ * run {@code walrus doctor}.
  */
 public enum Backend {
     /**

@@ -30,6 +30,26 @@ import org.jspecify.annotations.Nullable;
  * <p>The meters are named {@code walrus.client.*}, and have the tag {@code client}. Clients with
  * the same name add to the same meters, which stay registered when a client is closed. This class
  * is thread-safe.
+ *
+ * <ul>
+ *   <li>{@code walrus.client.requests}, timer: {@code verb}, {@code error}, {@code long.poll}
+ *   <li>{@code walrus.client.appended.entries}, counter
+ *   <li>{@code walrus.client.appended}, counter
+ *   <li>{@code walrus.client.received.entries}, counter
+ *   <li>{@code walrus.client.received}, counter
+ *   <li>{@code walrus.client.retries}, counter: {@code kind}
+ *   <li>{@code walrus.client.connections}, gauge
+ *   <li>{@code walrus.client.connections.opened}, counter
+ *   <li>{@code walrus.client.connections.failed}, counter
+ *   <li>{@code walrus.client.worker.entries}, timer: {@code topic}, {@code group}, {@code outcome}
+ * </ul>
+ *
+ * <p>{@code verb} is the request's protocol verb; an idempotent {@code put} is sent as {@code
+ * APPENDP}. {@code error} is {@code none}, a node's error code, or a {@code
+ * WalrusClientException.Kind}. Requests with {@code long.poll=true} wait for entries, so exclude
+ * them from latency graphs. The first 100 groups of each client name get their own tags, and
+ * further ones are reported as {@code (other)}. To get percentiles or histograms, configure the
+ * timers with a {@code MeterFilter}.
  */
 @SuppressWarnings("exports")
 public final class MicrometerClientMetrics implements ClientMetrics {

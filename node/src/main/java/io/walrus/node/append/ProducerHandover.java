@@ -34,6 +34,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. One round runs at a time, and only that round uses the fields that are not final
  * or volatile.
+ *
+ * <p>The first idempotent append to a segment waits for one Raft write, which records the earlier
+ * producers. After a failover, it also waits until the interrupted segment is sealed, and after a
+ * restart until the node has read that segment once. Topics without idempotent appends pay none of
+ * these costs.
  */
 final class ProducerHandover {
 

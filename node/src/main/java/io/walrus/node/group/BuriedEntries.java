@@ -11,6 +11,17 @@ import java.util.TreeSet;
  * releases, are only known to lie before {@link #unlistedBefore}. An entry there is therefore
  * assumed to be dead if it has a letter, unless it is listed as acknowledged. All places are
  * packed. Not thread-safe.
+ *
+ * <p>To track this, the group keeps two lists, each of up to 100,000 items and 6 MB:
+ *
+ * <ul>
+ *   <li>Late acknowledgements that no redrive has passed yet. When this list is full, the next one
+ *       is refused with {@code AT_LIMIT}, and its entry remains a dead letter. The other entries in
+ *       the same request are completed. A redrive empties the list.
+ *   <li>The newest dead letters. The late acknowledgement of an older letter is still final, but it
+ *       does not reduce {@code dead_letters}. If such a letter was written twice, its entry may be
+ *       redriven twice.
+ * </ul>
  */
 final class BuriedEntries {
 

@@ -16,6 +16,10 @@ import java.util.function.LongSupplier;
 /**
  * Limits the memory that all groups of a node use together. The reply to a TAKE is not counted
  * here, because its request has reserved memory for it. Any thread; nothing blocks.
+ *
+ * <p>The coordinator needs up to 72 bytes for each unfinished entry, or 112 bytes for one that is
+ * delayed or blocked in a group that is ordered by key. A new coordinator reads about 8 MB per
+ * million entries when it takes over.
  */
 public final class GroupMemory {
 

@@ -14,6 +14,10 @@ import java.util.Optional;
  * until its reason has lasted for a while, so that leadership does not circle.
  *
  * <p>Not thread-safe. It does no I/O, and times come in as arguments.
+ *
+ * <p>The handover starts about a second later. The node accepts new segments again 3 seconds after
+ * the fault has ended. That wait doubles, up to a minute, each time the fault returns within 5
+ * minutes.
  */
 final class DrainPolicy {
 

@@ -28,6 +28,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A topic is damaged if one of its records is known to be lost, from an index or from a gap in
  * its offsets. If a lost record is in no index, every topic that could have ended with it counts as
  * damaged, so that no offset is ever used twice.
+ *
+ * <p>Damage to a shared file normally stops only the topics whose entries were lost, because
+ * indexes identify them. After a crash, however, up to 320 of the latest appends are in no index.
+ * If one of those is damaged, the log stops and reports every unsealed shared topic that has no
+ * later entry. Their intact entries stay readable.
  */
 final class SharedRecovery {
     private final Disk disk;

@@ -22,6 +22,21 @@ import org.jspecify.annotations.Nullable;
  * busy, it continues in files of its own, and its earlier frames stay where they are.
  *
  * <p>Thread-safe. The monitor is held while a shared log is created.
+ *
+ * <p>A topic continues in files of its own, and its earlier entries stay where they are, as soon as
+ * one of these applies:
+ *
+ * <ul>
+ *   <li>It has written 4 MiB, or 16 KiB if it has a retention limit.
+ *   <li>One append is larger than 64 KiB.
+ *   <li>It has written 64 KiB and accounts for more than 1/64 of the shared writes.
+ *   <li>It has written 16 KiB, and the tables that locate shared entries fill an eighth of the
+ *       heap. They take 16 to 24 bytes per append.
+ * </ul>
+ *
+ * <p>Deleted and truncated entries are removed from shared files in the background, once they take
+ * at least 1 MiB and a third of the space. The log reserves up to 32 MiB so that this works on a
+ * full disk.
  */
 public final class SharedLogs {
 

@@ -17,6 +17,19 @@ import java.util.function.UnaryOperator;
  * <p>The tool never writes, locks or repairs files. You can run it on a log that is in use,
  * although the output may miss concurrent changes. It blocks until it has finished reading. It
  * needs enough memory for the largest entry and for the data that exists only in the journal.
+ *
+ * <p>These commands show the log as it would be after opening it. They include entries that are
+ * only in the journal, and omit a partially written last frame. Lines that start with {@code note}
+ * report harmless findings, such as that partial frame. If a topic was never synced, damage to its
+ * last frame looks the same and is also reported as a note.
+ *
+ * <p>{@code dump --format json} prints one object per line, with {@code topic}, {@code offset},
+ * {@code timestamp}, {@code bytes} and {@code text}. If the payload is not UTF-8, {@code base64}
+ * replaces {@code text}.
+ *
+ * <p>A node adds a header of 1 or 17 bytes to each payload, which {@code dump} omits but {@code
+ * stats} and {@code verify} count. Each finding of damage is printed on a line that starts with
+ * {@code DAMAGED}, with the file and byte position.
  */
 public final class WalTool {
 
