@@ -13,10 +13,10 @@ import io.walrus.node.observe.TopicPages;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Failures;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -86,7 +86,7 @@ final class ClusterApi {
     }
 
     private static void refuse(Throwable failure, HttpAnswer answer) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = Failures.causeOf(failure);
         if (cause instanceof RequestRefused refused) {
             answer.problem(refused.status, refused.reason);
         } else {

@@ -2,6 +2,7 @@ package io.walrus.node.group;
 
 import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
@@ -22,7 +23,6 @@ import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
@@ -56,8 +56,8 @@ public final class Groups {
         /** Asks the coordinator of a group in another partition for its state. */
         Future<GroupReport> report(StoredTopic partition, String group);
 
-        /** Sends a request to whichever node can answer it. The stage never fails. */
-        CompletionStage<Reply> ask(Command.OnTopic request);
+        /** Waits until a place has an entry, and returns false if the time runs out first. */
+        Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax);
 
         /** Reads encoded stored records. */
         EntrySource records(StoredTopic topic);

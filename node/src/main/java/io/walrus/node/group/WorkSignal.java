@@ -2,8 +2,6 @@ package io.walrus.node.group;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.storage.StoredTopic;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.PinnedCommand;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
@@ -57,10 +55,9 @@ final class WorkSignal {
         }
         var started = new EntryWait(place, new CompletableFuture<>());
         entryWait = started;
-        var wait = new Command.Wait(topic.name(), place.segment(), place.offset(), millisMax);
-        node.ask(new PinnedCommand(topic.id(), 0, wait))
-                .thenRun(
-                        () -> {
+        node.awaitEntry(topic, place, millisMax)
+                .onComplete(
+                        ended -> {
                             started.ended().complete(null);
                             signal();
                         });

@@ -42,7 +42,7 @@ public final class ClusterQuery {
     public interface Source {
         Future<DataPlane> plane();
 
-        /** Returns the figures that only a member itself knows. */
+        /** Asks another member for the figures that only it knows. */
         Future<NodeLoad> loadOf(NodeMetadata node);
     }
 
@@ -151,7 +151,9 @@ public final class ClusterQuery {
 
     /** Like {@link #call}, for the figures of one member. */
     CompletionStage<NodeLoad> loadOf(NodeMetadata node) {
-        return send(node.id(), isWanted -> factory.source.loadOf(node));
+        return node.id() == factory.status.facts().nodeId()
+                ? CompletableFuture.completedStage(NodeLoad.of(factory.status))
+                : send(node.id(), isWanted -> factory.source.loadOf(node));
     }
 
     private <T> CompletionStage<T> send(int nodeId, Function<BooleanSupplier, Future<T>> request) {

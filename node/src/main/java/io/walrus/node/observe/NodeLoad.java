@@ -2,7 +2,10 @@ package io.walrus.node.observe;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.RebalanceReport;
 import io.walrus.protocol.Reply;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +19,19 @@ public record NodeLoad(
         @Nullable Long pendingLeaders,
         @Nullable Long movedBytes,
         @Nullable String waitingFor) {
+
+    /** Returns this node's own figures. */
+    static NodeLoad of(NodeStatus status) {
+        Optional<DiskUsage> disk = Optional.ofNullable(status.disks().get(status.facts().nodeId()));
+        RebalanceReport rebalancing = status.rebalancing();
+        return new NodeLoad(
+                disk.map(DiskUsage::storedBytes).orElse(null),
+                disk.map(DiskUsage::freeBytes).orElse(null),
+                rebalancing.pendingBytes(),
+                rebalancing.pendingLeaders(),
+                rebalancing.movedBytes(),
+                rebalancing.waitingFor().isEmpty() ? null : rebalancing.waitingFor());
+    }
 
     /** Reads another member's reply to METRICS, and throws if that is an error. */
     public static NodeLoad in(Reply reply) {

@@ -5,7 +5,7 @@ import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.node.append.AppendListener;
-import io.walrus.node.commit.GroupSettings;
+import io.walrus.node.commit.KafkaGroupSettings;
 import io.walrus.node.commit.StateRecord;
 import io.walrus.node.group.GroupStatus;
 import io.walrus.node.storage.AppendRequest;
@@ -53,6 +53,9 @@ public interface DataPlane {
      */
     Future<RecordPage> read(
             StoredTopic partition, CursorPosition from, int bytesMax, BooleanSupplier isWanted);
+
+    /** Waits until a place has an entry, and returns false if the time runs out first. */
+    Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax);
 
     /** Returns the topic offsets {@code [start, end)}, as the partition's leader confirms them. */
     Future<OffsetRange> offsets(StoredTopic partition);
@@ -113,7 +116,7 @@ public interface DataPlane {
     Future<Optional<KafkaGroupStatus>> kafkaGroup(StoredTopic offsetsPartition, String group);
 
     /** Applies any changes to the configs of a Kafka group, and returns the result. */
-    Future<GroupSettings> kafkaGroupConfigs(
+    Future<KafkaGroupSettings> kafkaGroupConfigs(
             StoredTopic offsetsPartition, String group, List<StateRecord.Config> changes);
 
     /** Lists the Kafka groups in one partition of the offsets topic that have configs. */

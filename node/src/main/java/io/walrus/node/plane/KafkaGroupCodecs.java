@@ -2,8 +2,8 @@ package io.walrus.node.plane;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.walrus.node.commit.GroupSettings;
 import io.walrus.node.commit.KafkaGroup;
+import io.walrus.node.commit.KafkaGroupSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,11 +40,11 @@ public final class KafkaGroupCodecs {
                                     .filter(status -> status.group().isDescribed()));
 
     /** KCONFIG for one group. */
-    public static final ReplyCodec<GroupSettings> CONFIGS =
+    public static final ReplyCodec<KafkaGroupSettings> CONFIGS =
             ReplyCodec.json(
                     set -> JsonObject.of("configs", set.configs(), "topics", set.topics()),
                     json ->
-                            new GroupSettings(
+                            new KafkaGroupSettings(
                                     mapOf(json.getJsonObject("configs"), JsonObject::getString),
                                     ReplyCodecs.strings(json.getJsonArray("topics"))));
 

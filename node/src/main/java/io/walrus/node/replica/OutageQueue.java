@@ -46,15 +46,15 @@ final class OutageQueue {
     private static final long PAUSE_MILLIS_MAX = 200;
 
     /** A request that is repeated until it succeeds or is no longer needed. */
-    private static final class Call {
-        final Supplier<CompletionStage<Reply>> attempt;
+    private static final class Call<T> {
+        final Supplier<CompletionStage<T>> attempt;
         final BooleanSupplier isOver;
         final Consumer<Throwable> failed;
-        final CompletableFuture<Reply> result = new CompletableFuture<>();
+        final CompletableFuture<T> result = new CompletableFuture<>();
         volatile long pauseMillis = PAUSE_MILLIS_MIN;
 
         Call(
-                Supplier<CompletionStage<Reply>> attempt,
+                Supplier<CompletionStage<T>> attempt,
                 BooleanSupplier isOver,
                 Consumer<Throwable> failed) {
             this.attempt = attempt;
@@ -70,7 +70,7 @@ final class OutageQueue {
     private final FailureLog log;
     private final Retry retry;
     private final Ticker ticker;
-    private final Set<Call> calls = new LinkedHashSet<>();
+    private final Set<Call<?>> calls = new LinkedHashSet<>();
     private final Map<StoredSegment, Runnable> senders = new LinkedHashMap<>();
     private boolean isProbing;
 
@@ -118,11 +118,11 @@ final class OutageQueue {
      * Has the contract of {@link Retry#run}. A refused request is repeated after a pause of its
      * own, and an unanswered one waits for the node.
      */
-    CompletionStage<Reply> repeat(
-            Supplier<CompletionStage<Reply>> attempt,
+    <T> CompletionStage<T> repeat(
+            Supplier<CompletionStage<T>> attempt,
             BooleanSupplier isOver,
             Consumer<Throwable> failed) {
-        var call = new Call(attempt, isOver, failed);
+        var call = new Call<>(attempt, isOver, failed);
         start(call);
         return call.result;
     }
@@ -148,7 +148,7 @@ final class OutageQueue {
         senders.remove(segment);
     }
 
-    private void start(Call call) {
+    private void start(Call<?> call) {
         if (call.isOver.getAsBoolean()) {
             call.result.cancel(false);
             return;
@@ -162,7 +162,7 @@ final class OutageQueue {
     }
 
     /** If nothing has been waiting for the node, it may have returned unnoticed. */
-    private synchronized boolean joinWaiting(Call call) {
+    private synchronized boolean joinWaiting(Call<?> call) {
         if (!isProbing && calls.isEmpty()) {
             return false;
         }
@@ -170,16 +170,16 @@ final class OutageQueue {
         return true;
     }
 
-    private synchronized void hold(Call call) {
+    private synchronized void hold(Call<?> call) {
         calls.add(call);
         ticker.requestAfter(PROBE_MILLIS);
     }
 
-    private CompletionStage<Reply> send(Call call) {
+    private <T> CompletionStage<T> send(Call<T> call) {
         return call.attempt.get().whenComplete((reply, failure) -> ended(call, reply, failure));
     }
 
-    private void ended(Call call, @Nullable Reply reply, @Nullable Throwable failure) {
+    private <T> void ended(Call<T> call, @Nullable T reply, @Nullable Throwable failure) {
         if (failure != null && !call.isOver.getAsBoolean()) {
             call.failed.accept(failure);
         }
@@ -218,7 +218,7 @@ final class OutageQueue {
     }
 
     private void cancelUnneeded() {
-        for (Call call : waitingCalls()) {
+        for (Call<?> call : waitingCalls()) {
             if (call.isOver.getAsBoolean() && remove(call)) {
                 call.result.cancel(false);
             }
@@ -226,13 +226,13 @@ final class OutageQueue {
     }
 
     private void probe() {
-        Supplier<CompletionStage<Reply>> probe = nextProbe();
+        Supplier<CompletionStage<?>> probe = nextProbe();
         if (probe != null) {
             probe.get().whenComplete((reply, failure) -> probeEnded());
         }
     }
 
-    private synchronized @Nullable Supplier<CompletionStage<Reply>> nextProbe() {
+    private synchronized @Nullable Supplier<CompletionStage<?>> nextProbe() {
         if (isProbing || !hasWaiting()) {
             return null;
         }
@@ -241,7 +241,7 @@ final class OutageQueue {
             StoredSegment segment = senders.keySet().iterator().next();
             return () -> ping.apply(segment);
         }
-        Call call = take(calls, 1).get(0);
+        Call<?> call = take(calls, 1).get(0);
         return () -> send(call);
     }
 
@@ -253,11 +253,11 @@ final class OutageQueue {
         return !calls.isEmpty() || !senders.isEmpty();
     }
 
-    private synchronized List<Call> waitingCalls() {
+    private synchronized List<Call<?>> waitingCalls() {
         return List.copyOf(calls);
     }
 
-    private synchronized boolean remove(Call call) {
+    private synchronized boolean remove(Call<?> call) {
         return calls.remove(call);
     }
 

@@ -18,7 +18,6 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -127,17 +126,12 @@ final class RecoveryRun {
 
     private void fence(Replica replica) {
         var request = new Command.Fence(topic.name(), segment.number(), segment.epoch());
-        links.askUntil(
-                        replica.node(),
-                        stored,
-                        request,
+        links.outageQueue(replica.node())
+                .repeat(
+                        () -> links.fence(replica, stored, request),
                         () -> isOver() || !replica.isIn(metadata.view()),
                         failure -> ReplicaLinks.refusalIn(failure).ifPresent(work::failed))
-                .thenAccept(
-                        reply ->
-                                add(
-                                        SegmentRecovery.Answer.of(
-                                                replica, ((Reply.Json) reply).text())));
+                .thenAccept(this::add);
     }
 
     private void add(SegmentRecovery.Answer answer) {

@@ -5,10 +5,12 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -21,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -39,6 +42,8 @@ final class ReplicaLinks {
     private final Sender unordered;
     private final Map<Integer, OutageQueue> outages = new ConcurrentHashMap<>();
     private BiConsumer<PinnedCommand, Consumer<Reply>> here;
+    private BiFunction<StoredTopic, Command.Fence, CompletionStage<SegmentRecovery.Answer>>
+            fenceHere;
 
     ReplicaLinks(
             int self,
@@ -56,6 +61,13 @@ final class ReplicaLinks {
     /** Sets the handler of requests from this node to itself; call it before the first one. */
     void answerHere(BiConsumer<PinnedCommand, Consumer<Reply>> requests) {
         here = requests;
+    }
+
+    /** Likewise, for {@link #fence}. */
+    void fenceHere(
+            BiFunction<StoredTopic, Command.Fence, CompletionStage<SegmentRecovery.Answer>>
+                    fences) {
+        fenceHere = fences;
     }
 
     /**
@@ -81,6 +93,18 @@ final class ReplicaLinks {
             to(node, pinned, unordered).onComplete(answer);
         }
         return unlessRefused(node, answer.future());
+    }
+
+    /** Like {@link #ask}, for FENCE. */
+    CompletionStage<SegmentRecovery.Answer> fence(
+            Replica replica, StoredSegment segment, Command.Fence request) {
+        return replica.node() == self
+                ? fenceHere.apply(segment.topic(), request)
+                : ask(replica.node(), segment, request)
+                        .thenApply(
+                                reply ->
+                                        SegmentRecovery.Answer.of(
+                                                replica, ((Reply.Json) reply).text()));
     }
 
     /** Repeats {@link #ask} until it succeeds or {@code isOver}; see {@link OutageQueue}. */

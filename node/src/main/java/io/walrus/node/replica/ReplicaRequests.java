@@ -1,10 +1,9 @@
 package io.walrus.node.replica;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -73,8 +72,7 @@ public final class ReplicaRequests {
                 new StoredTopic(request.topic(), pinned.topicId()).knownIn(metadata.view());
         if (topic.isEmpty()) {
             answer.accept(Reply.Err.unknownTopic(request.topic()));
-        } else if (request instanceof Command.Fence fence) {
-            fence(topic.get(), fence, answer);
+
         } else if (request instanceof Command.Copy copy) {
             copy(topic.get(), copy, answer);
         } else if (request instanceof Command.Raw raw) {
@@ -128,24 +126,38 @@ public final class ReplicaRequests {
     }
 
     public void fence(TopicMetadata topic, Command.Fence request, Consumer<Reply> answer) {
-        answer(
-                answer,
-                ifSegment(
-                        topic,
-                        request.segment(),
-                        known ->
-                                known.state() != SegmentState.OPEN
-                                        && known.epoch() >= request.epoch()
-                                        && known.isAt(self.nodeId(), self.storeId()),
-                        this::fence,
-                        catchUps::next));
+        answer(answer, fence(topic, request).thenApply(SegmentRecovery.Answer::toReply));
+    }
+
+    /** Fences this node's replica for a recovery that this node runs. */
+    CompletionStage<SegmentRecovery.Answer> fenceOwn(StoredTopic topic, Command.Fence request) {
+        return topic.knownIn(metadata.view())
+                .map(known -> fence(known, request))
+                .orElseGet(
+                        () ->
+                                CompletableFuture.failedStage(
+                                        new RefusedException(
+                                                Reply.Err.unknownTopic(topic.name()))));
+    }
+
+    private CompletionStage<SegmentRecovery.Answer> fence(
+            TopicMetadata topic, Command.Fence request) {
+        return ifSegment(
+                topic,
+                request.segment(),
+                known ->
+                        known.state() != SegmentState.OPEN
+                                && known.epoch() >= request.epoch()
+                                && known.isAt(self.nodeId(), self.storeId()),
+                this::fence,
+                catchUps::next);
     }
 
     /**
      * Whether it was sealed is asked before the count, which is final only then; where the cursor
      * is, when its leader can move it no more.
      */
-    private CompletionStage<Reply> fence(StoredSegment held) {
+    private CompletionStage<SegmentRecovery.Answer> fence(StoredSegment held) {
         boolean isSealed = store.replicas().isSealed(held);
         boolean wasDamaged = store.replicas().isDamaged(held);
         return store.writers()
@@ -165,25 +177,21 @@ public final class ReplicaRequests {
                                                                 cursor)));
     }
 
-    private Reply fenced(
+    private SegmentRecovery.Answer fenced(
             StoredSegment held,
             long count,
             boolean isSealed,
             boolean wasDamaged,
             CursorPosition cursor) {
-        JsonObject answer =
-                new JsonObject()
-                        .put("count", count)
-                        .put("isSealed", isSealed)
-                        .put("cursorSegment", cursor.segment())
-                        .put("cursorOffset", cursor.offset());
-        if (wasDamaged || store.replicas().isDamaged(held)) {
-            answer.put("damaged", new JsonArray(store.replicas().damagedOffsets(held)));
-        }
-        if (store.replicas().isCursorDamaged(held.topic())) {
-            answer.put("isCursorDamaged", true);
-        }
-        return new Reply.Json(answer.encode());
+        return new SegmentRecovery.Answer(
+                new Replica(self.nodeId(), self.storeId()),
+                count,
+                isSealed,
+                cursor,
+                wasDamaged || store.replicas().isDamaged(held)
+                        ? Optional.of(store.replicas().damagedOffsets(held))
+                        : Optional.empty(),
+                store.replicas().isCursorDamaged(held.topic()));
     }
 
     /**
@@ -281,20 +289,20 @@ public final class ReplicaRequests {
                 && known.isAt(self.nodeId(), self.storeId());
     }
 
-    private CompletionStage<Reply> ifSegment(
+    private <T> CompletionStage<T> ifSegment(
             TopicMetadata topic,
             int number,
             Predicate<SegmentMetadata> isFine,
-            Function<StoredSegment, CompletionStage<Reply>> work) {
+            Function<StoredSegment, CompletionStage<T>> work) {
         return ifSegment(topic, number, isFine, work, metadata::catchUp);
     }
 
     /** Catches up before it refuses, because the sender may have newer metadata. */
-    private CompletionStage<Reply> ifSegment(
+    private <T> CompletionStage<T> ifSegment(
             TopicMetadata topic,
             int number,
             Predicate<SegmentMetadata> isFine,
-            Function<StoredSegment, CompletionStage<Reply>> work,
+            Function<StoredSegment, CompletionStage<T>> work,
             Supplier<CompletionStage<Boolean>> catchUp) {
         StoredSegment held = StoredSegment.of(topic, number);
         Supplier<Boolean> isKnown = () -> known(held).filter(isFine).isPresent();

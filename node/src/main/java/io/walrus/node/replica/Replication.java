@@ -94,6 +94,7 @@ public final class Replication implements Replicas {
         this.damaged = new DamagedReplicas(self, metadata, store, copier, stalls);
         this.decommission = new Decommission(self, metadata, links, liveNodes, stalls);
         links.answerHere(requests::answer);
+        links.fenceHere(requests::fenceOwn);
     }
 
     SegmentCopier copier() {

@@ -1,9 +1,11 @@
 package io.walrus.node.replica;
 
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.protocol.Reply;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -51,6 +53,21 @@ record SegmentRecovery(long count, Replica source, CursorPosition cursor) {
             return damage.orElse(List.of()).stream()
                     .filter(offset -> offset >= from)
                     .reduce(count, Math::min);
+        }
+
+        /** Returns the reply to FENCE, which {@link #of} reads on another node. */
+        Reply toReply() {
+            JsonObject json =
+                    new JsonObject()
+                            .put("count", count)
+                            .put("isSealed", isSealed)
+                            .put("cursorSegment", cursor.segment())
+                            .put("cursorOffset", cursor.offset());
+            damage.ifPresent(offsets -> json.put("damaged", new JsonArray(offsets)));
+            if (isCursorDamaged) {
+                json.put("isCursorDamaged", true);
+            }
+            return new Reply.Json(json.encode());
         }
 
         static Answer of(Replica replica, String json) {

@@ -8,8 +8,8 @@ import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.CommittedOffsets;
-import io.walrus.node.commit.GroupSettings;
 import io.walrus.node.commit.KafkaGroup;
+import io.walrus.node.commit.KafkaGroupSettings;
 import io.walrus.node.plane.KafkaGroupCodecs;
 import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
@@ -130,12 +130,12 @@ final class CommitHandlers {
     }
 
     void configs(TopicMetadata own, RecordCommand.KafkaConfigs configs, RoutedRequest request) {
-        if (GroupSettings.asksForList(configs)) {
+        if (KafkaGroupSettings.asksForList(configs)) {
             onCoordinator(
                     own,
                     request,
                     KafkaGroupCodecs.CONFIGURED,
-                    index -> offsets.stored(index).thenCompose(GroupSettings::list));
+                    index -> offsets.stored(index).thenCompose(KafkaGroupSettings::list));
         } else {
             onCoordinator(
                     own,
@@ -145,7 +145,7 @@ final class CommitHandlers {
                             offsets.stored(index)
                                     .thenCompose(
                                             stored ->
-                                                    GroupSettings.apply(
+                                                    KafkaGroupSettings.apply(
                                                             configs, stored, metadata)));
         }
     }

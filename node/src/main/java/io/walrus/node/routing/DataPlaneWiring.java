@@ -155,7 +155,7 @@ public final class DataPlaneWiring {
                 new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
         this.transfer =
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
-        var groupNode = new GroupNode(router, dataPlane, metadata, rollover, reads, gate);
+        var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, gate);
         this.coordinators =
                 new CoordinatorRuntime(
                         self, metadata, groupNode, scheduler, Runtime.getRuntime().maxMemory() / 4);

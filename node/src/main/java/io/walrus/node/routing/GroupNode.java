@@ -20,16 +20,12 @@ import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.storage.WriteGate;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.Reply;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** What groups use of their node, by the ways of all other requests. */
 final class GroupNode implements Groups.Node {
 
-    private final Router router;
     private final DataPlane plane;
     private final MetadataService metadata;
     private final Rollover rollover;
@@ -38,13 +34,12 @@ final class GroupNode implements Groups.Node {
     private final WriteGate gate;
 
     GroupNode(
-            Router router,
             DataPlane plane,
             MetadataService metadata,
             Rollover rollover,
             SegmentReader reads,
             WriteGate gate) {
-        this.router = router;
+
         this.plane = plane;
         this.metadata = metadata;
         this.rollover = rollover;
@@ -69,10 +64,8 @@ final class GroupNode implements Groups.Node {
     }
 
     @Override
-    public CompletionStage<Reply> ask(Command.OnTopic request) {
-        var reply = new CompletableFuture<Reply>();
-        router.ask(request, false, () -> true, reply::complete);
-        return reply;
+    public Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax) {
+        return plane.awaitEntry(partition, place, millisMax);
     }
 
     @Override

@@ -225,13 +225,7 @@ final class PartitionSnapshot {
                 count == 0
                         ? Optional.of(SegmentSize.EMPTY)
                         : Optional.ofNullable(json.getJsonObject("size"))
-                                .map(
-                                        one ->
-                                                new SegmentSize(
-                                                        count,
-                                                        one.getLong("bytes"),
-                                                        one.getLong("oldest_millis"),
-                                                        one.getLong("newest_millis")));
+                                .map(one -> sizeIn(one, count));
         return new SegmentMetadata(
                 number,
                 OptionalLong.of(base),
@@ -244,6 +238,14 @@ final class PartitionSnapshot {
                 OptionalLong.of(count),
                 holders.stream().map(Replica::storeId).toList(),
                 size);
+    }
+
+    static SegmentSize sizeIn(JsonObject json, long count) {
+        return new SegmentSize(
+                count,
+                json.getLong("bytes"),
+                json.getLong("oldest_millis"),
+                json.getLong("newest_millis"));
     }
 
     static JsonObject write(SegmentSize size) {

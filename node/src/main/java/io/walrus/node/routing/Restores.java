@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
@@ -10,9 +11,11 @@ import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.RestoreCommand;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.RestoredSegments;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
@@ -23,12 +26,17 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -67,7 +75,7 @@ final class Restores {
      */
     CompletionStage<Reply> step(BackupCommand.Restore request, boolean isForwarded) {
         if (isForwarded) {
-            return checkEmptyHere();
+            return checkEmptyHere().thenApply(empty -> Reply.ok());
         }
         JsonObject step;
         MetadataCommand command;
@@ -165,21 +173,22 @@ final class Restores {
                             return onAll(
                                             List.copyOf(view.nodes().keySet()),
                                             request,
-                                            this::checkEmptyHere)
+                                            this::checkEmptyHere,
+                                            ok -> null)
                                     .thenCompose(empty -> propose(command));
                         });
     }
 
-    private CompletionStage<Reply> checkEmptyHere() {
+    private CompletionStage<Void> checkEmptyHere() {
         return store.onWorker(store::topics)
-                .thenApply(
-                        held ->
-                                held.isEmpty()
-                                        ? Reply.ok()
-                                        : new Reply.Err(
-                                                ErrorCode.NO_LEADER,
-                                                "it still has data of the topic %s; try again once that is removed"
-                                                        .formatted(held.iterator().next())));
+                .thenAccept(
+                        held -> {
+                            if (!held.isEmpty()) {
+                                throw Reason.STALE_VIEW.refusal(
+                                        "it still has data of the topic %s; try again once that is removed"
+                                                .formatted(held.iterator().next()));
+                            }
+                        });
     }
 
     private CompletionStage<Reply> propose(MetadataCommand command) {
@@ -207,7 +216,7 @@ final class Restores {
                                                 .formatted(load.partition(), load.topicId()));
                             }
                             return isForwarded
-                                    ? loadHere(load)
+                                    ? loadHere(load).thenApply(Loaded::toReply)
                                     : onAll(
                                                     placement(
                                                                     load.replicas(),
@@ -215,8 +224,9 @@ final class Restores {
                                                                     load.segment())
                                                             .replicas(),
                                                     load,
-                                                    () -> loadHere(load))
-                                            .thenApply(Restores::combine);
+                                                    () -> loadHere(load),
+                                                    Loaded::in)
+                                            .thenApply(all -> Loaded.combine(all).toReply());
                         });
     }
 
@@ -228,7 +238,7 @@ final class Restores {
                 .isPresent();
     }
 
-    private CompletionStage<Reply> loadHere(BackupCommand.Load load) {
+    private CompletionStage<Loaded> loadHere(BackupCommand.Load load) {
         StoredSegment segment =
                 new StoredTopic(ClientRequests.storedName(load.partition()), load.topicId())
                         .segment(load.segment());
@@ -238,95 +248,109 @@ final class Restores {
         } catch (IllegalArgumentException invalid) {
             throw new RefusedException(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage()));
         }
+        Map<Integer, String> here = Map.of(self.nodeId(), self.storeId());
         return loaded.thenCompose(
-                        count -> {
-                            var json =
-                                    new JsonObject()
-                                            .put("stored", count)
-                                            .put(
-                                                    "holders",
-                                                    JsonArray.of(
-                                                            new JsonObject()
-                                                                    .put("node", self.nodeId())
-                                                                    .put("store", self.storeId())));
-                            return count < load.total()
-                                    ? CompletableFuture.completedStage(json)
-                                    : store.sizeForSeal(metadata.view(), segment, count)
-                                            .thenApply(
-                                                    size ->
-                                                            json.put(
-                                                                    "size",
-                                                                    size.map(
-                                                                                    PartitionSnapshot
-                                                                                            ::write)
-                                                                            .orElse(null)));
-                        })
-                .thenApply(json -> new Reply.Json(json.encode()));
-    }
-
-    /** The sender continues where the replica with the fewest entries ends. */
-    private static Reply combine(List<Reply> replies) {
-        List<JsonObject> all =
-                replies.stream().map(reply -> new JsonObject(((Reply.Json) reply).text())).toList();
-        var holders = new JsonArray();
-        all.forEach(one -> holders.addAll(one.getJsonArray("holders")));
-        JsonObject shortest =
-                Collections.min(all, Comparator.comparing(one -> one.getLong("stored")));
-        return new Reply.Json(shortest.put("holders", holders).encode());
+                count ->
+                        count < load.total()
+                                ? CompletableFuture.completedStage(
+                                        new Loaded(count, here, false, Optional.empty()))
+                                : store.sizeForSeal(metadata.view(), segment, count)
+                                        .thenApply(size -> new Loaded(count, here, true, size)));
     }
 
     /** Every node makes the same choice while the same nodes are live, so a restore can resume. */
     private Placement placement(int replicas, String partition, int segment) {
         Set<Integer> live = liveNodes.get();
         if (live.isEmpty()) {
-            throw new RefusedException(ErrorCode.NO_LEADER, "no node is live yet; try again");
+            throw Reason.NO_LIVE_NODE.refusal("no node is live yet; try again");
         }
         return ReplicaPlacement.restored(
                 metadata.view(), replicas, live, partition.hashCode() + segment);
     }
 
     /** Runs a request on each of the nodes, and fails if any of them refuses it. */
-    private CompletionStage<List<Reply>> onAll(
-            List<Integer> nodes, Command request, Supplier<CompletionStage<Reply>> here) {
-        List<CompletableFuture<Reply>> replies =
-                nodes.stream()
-                        .map(
-                                node ->
-                                        (node == self.nodeId() ? here.get() : ask(node, request))
-                                                .thenApply(reply -> requireSuccess(node, reply))
-                                                .toCompletableFuture())
-                        .toList();
-        return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
-                .thenApply(all -> replies.stream().map(CompletableFuture::join).toList());
+    private <T> CompletionStage<List<T>> onAll(
+            List<Integer> nodes,
+            Command request,
+            Supplier<CompletionStage<T>> here,
+            Function<Reply, T> decoder) {
+        var results = new ArrayList<Future<T>>();
+        for (int node : nodes) {
+            Future<T> result =
+                    node == self.nodeId()
+                            ? Future.fromCompletionStage(here.get())
+                            : ask(node, request).map(decoder);
+            results.add(result.recover(failure -> refusedBy(node, Refusals.from(failure))));
+        }
+        return Future.join(results).map(all -> all.<T>list()).toCompletionStage();
     }
 
-    private CompletionStage<Reply> ask(int node, Command request) {
+    private Future<Reply> ask(int node, Command request) {
         return metadata.view()
                 .node(node)
-                .map(member -> peers.askNode(member, request).toCompletionStage())
+                .map(member -> peers.askNode(member, request))
                 .orElseGet(
                         () ->
-                                CompletableFuture.completedStage(
-                                        new Reply.Err(
-                                                ErrorCode.NO_LEADER,
-                                                "it has left the cluster; try again")));
+                                Future.failedFuture(
+                                        Reason.CHANGED.refusal(
+                                                "it has left the cluster; try again")))
+                .compose(
+                        reply ->
+                                reply instanceof Reply.Err err
+                                        ? Refusals.failed(err)
+                                        : Future.succeededFuture(reply));
     }
 
-    private static Reply requireSuccess(int node, Reply reply) {
-        if (reply instanceof Reply.Err err) {
-            throw new RefusedException(err.code(), "node %d: %s".formatted(node, err.message()));
-        }
-        return reply;
+    private static <T> Future<T> refusedBy(int node, RefusedException refusal) {
+        return Future.failedFuture(
+                refusal.withMessage("node %d: %s".formatted(node, refusal.message())));
     }
 
     private CompletionStage<ClusterMetadata> upToDate() {
-        return metadata.catchUp()
-                .thenApply(
-                        isUpToDate -> {
-                            if (!isUpToDate) {
-                                throw new RefusedException(Refusals.unreachable());
-                            }
-                            return metadata.view();
-                        });
+        return Refusals.caughtUp(metadata).map(current -> metadata.view()).toCompletionStage();
+    }
+
+    /**
+     * The result of a LOAD on one or several replicas.
+     *
+     * @param holders the store of each replica, by node
+     * @param size that of a complete segment, if it is known
+     */
+    private record Loaded(
+            long stored,
+            Map<Integer, String> holders,
+            boolean isComplete,
+            Optional<SegmentSize> size) {
+
+        /** The sender continues where the replica with the fewest entries ends. */
+        static Loaded combine(List<Loaded> replicas) {
+            var holders = new LinkedHashMap<Integer, String>();
+            replicas.forEach(replica -> holders.putAll(replica.holders));
+            Loaded shortest = Collections.min(replicas, Comparator.comparing(Loaded::stored));
+            return new Loaded(shortest.stored, holders, shortest.isComplete, shortest.size);
+        }
+
+        Reply toReply() {
+            var replicas = new JsonArray();
+            holders.forEach(
+                    (node, store) -> replicas.add(JsonObject.of("node", node, "store", store)));
+            JsonObject json = JsonObject.of("stored", stored, "holders", replicas);
+            if (isComplete) {
+                json.put("size", size.map(PartitionSnapshot::write).orElse(null));
+            }
+            return new Reply.Json(json.encode());
+        }
+
+        static Loaded in(Reply reply) {
+            var json = new JsonObject(((Reply.Json) reply).text());
+            JsonObject holder = json.getJsonArray("holders").getJsonObject(0);
+            long stored = json.getLong("stored");
+            return new Loaded(
+                    stored,
+                    Map.of(holder.getInteger("node"), holder.getString("store")),
+                    json.containsKey("size"),
+                    Optional.ofNullable(json.getJsonObject("size"))
+                            .map(size -> PartitionSnapshot.sizeIn(size, stored)));
+        }
     }
 }

@@ -8,7 +8,7 @@ import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendListener;
-import io.walrus.node.commit.GroupSettings;
+import io.walrus.node.commit.KafkaGroupSettings;
 import io.walrus.node.commit.StateRecord;
 import io.walrus.node.group.GroupStatus;
 import io.walrus.node.plane.DataPlane;
@@ -88,6 +88,12 @@ final class RoutedDataPlane implements DataPlane {
                                                 new CursorPosition(
                                                         batch.nextSegment(), batch.nextOffset()))
                                         : new RecordPage(List.of(), from));
+    }
+
+    @Override
+    public Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax) {
+        var wait = new Command.Wait(partition.name(), place.segment(), place.offset(), millisMax);
+        return call(partition, wait, ReplyCodecs.VERBATIM).map(Reply.Ok.class::isInstance);
     }
 
     @Override
@@ -184,15 +190,15 @@ final class RoutedDataPlane implements DataPlane {
     }
 
     @Override
-    public Future<GroupSettings> kafkaGroupConfigs(
+    public Future<KafkaGroupSettings> kafkaGroupConfigs(
             StoredTopic offsetsPartition, String group, List<StateRecord.Config> changes) {
-        var configs = GroupSettings.request(offsetsPartition.name(), group, changes);
+        var configs = KafkaGroupSettings.request(offsetsPartition.name(), group, changes);
         return call(offsetsPartition, configs, KafkaGroupCodecs.CONFIGS);
     }
 
     @Override
     public Future<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition) {
-        var list = GroupSettings.listRequest(offsetsPartition.name());
+        var list = KafkaGroupSettings.listRequest(offsetsPartition.name());
         return call(offsetsPartition, list, KafkaGroupCodecs.CONFIGURED);
     }
 

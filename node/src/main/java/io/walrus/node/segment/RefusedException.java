@@ -47,6 +47,11 @@ public class RefusedException extends RuntimeException {
         return reply.message();
     }
 
+    /** Returns the same refusal in other words. */
+    public RefusedException withMessage(String message) {
+        return new RefusedException(new Reply.Err(code(), message), reason);
+    }
+
     /** Returns the error as clients and other nodes receive it. */
     public Reply.Err reply() {
         return reply;

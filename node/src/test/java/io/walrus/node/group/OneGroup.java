@@ -35,6 +35,7 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
@@ -363,13 +364,16 @@ final class OneGroup implements Groups.Node {
     }
 
     @Override
-    public CompletionStage<Reply> ask(Command.OnTopic request) {
-        if (request.waitMillis() > 0) {
-            var reply = new CompletableFuture<Reply>();
-            waits.put(request, reply);
-            return reply;
-        }
-        throw new AssertionError("a topic with one partition has no other one to ask");
+    public Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax) {
+        var reply = new CompletableFuture<Reply>();
+        waits.put(
+                new PinnedCommand(
+                        partition.id(),
+                        0,
+                        new Command.Wait(
+                                partition.name(), place.segment(), place.offset(), millisMax)),
+                reply);
+        return Future.fromCompletionStage(reply).map(true);
     }
 
     @Override

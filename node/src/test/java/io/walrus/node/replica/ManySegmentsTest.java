@@ -194,7 +194,11 @@ final class ManySegmentsTest {
     @Test
     void topicWithAWaitingClientIsRecoveredBeforeTheQueuedOnes(@TempDir Path dir) {
         List<String> fenced = new ArrayList<>();
-        links.answerHere((fence, answer) -> fenced.add(fence.topic()));
+        links.fenceHere(
+                (topic, fence) -> {
+                    fenced.add(fence.topic());
+                    return new CompletableFuture<>();
+                });
         try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
             var recoveries =
                     new Recoveries(

@@ -264,6 +264,7 @@ final class MetadataApi {
         private MetadataResponsePartition describePartition(TopicMetadata partition) {
             Optional<Node> leader = Brokers.leader(brokers, partition);
             List<Integer> replicas = partition.lastSegment().replicas();
+            List<Integer> inSync = partition.lastSegment().liveHolders(view, live);
             return new MetadataResponsePartition()
                     .setErrorCode(
                             (leader.isPresent() ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE).code())
@@ -271,9 +272,9 @@ final class MetadataApi {
                     .setLeaderId(leader.map(Node::id).orElse(-1))
                     .setLeaderEpoch(Brokers.leaderEpoch(partition))
                     .setReplicaNodes(replicas)
-                    .setIsrNodes(replicas.stream().filter(live::contains).toList())
+                    .setIsrNodes(inSync)
                     .setOfflineReplicas(
-                            replicas.stream().filter(id -> !live.contains(id)).toList());
+                            replicas.stream().filter(id -> !inSync.contains(id)).toList());
         }
     }
 

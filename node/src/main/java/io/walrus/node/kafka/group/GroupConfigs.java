@@ -4,7 +4,7 @@ import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffsets;
-import io.walrus.node.commit.GroupSettings;
+import io.walrus.node.commit.KafkaGroupSettings;
 import io.walrus.node.commit.OffsetsState;
 import io.walrus.node.commit.StateRecord;
 import io.walrus.node.kafka.api.KafkaRights;
@@ -159,7 +159,7 @@ public final class GroupConfigs {
                 .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()))
                 .thenApply(
                         found -> {
-                            GroupSettings settings = found.orElse(GroupSettings.NONE);
+                            KafkaGroupSettings settings = found.orElse(KafkaGroupSettings.NONE);
                             if (!settings.topics().stream().allMatch(mayUse)) {
                                 throw Coordinators.forbidden(group);
                             }
@@ -190,7 +190,7 @@ public final class GroupConfigs {
     }
 
     /** The result is empty if the coordinator runs 0.2.0, which knows no configs. */
-    private CompletionStage<Optional<GroupSettings>> ask(
+    private CompletionStage<Optional<KafkaGroupSettings>> ask(
             TopicMetadata own, String group, List<StateRecord.Config> changes) {
         return cluster.call(
                 plane ->

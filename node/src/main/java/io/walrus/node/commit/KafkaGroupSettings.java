@@ -22,10 +22,10 @@ import java.util.concurrent.CompletionStage;
  *
  * @param topics the topics in which the group has committed offsets, which determine the rights
  */
-public record GroupSettings(Map<String, String> configs, List<String> topics) {
+public record KafkaGroupSettings(Map<String, String> configs, List<String> topics) {
 
     /** The settings of a group without configs or offsets. */
-    public static final GroupSettings NONE = new GroupSettings(Map.of(), List.of());
+    public static final KafkaGroupSettings NONE = new KafkaGroupSettings(Map.of(), List.of());
 
     /** Configs never expire, and one reply lists all groups of a partition that have some. */
     static final int GROUPS_MAX = 2_000;
@@ -59,7 +59,7 @@ public record GroupSettings(Map<String, String> configs, List<String> topics) {
     }
 
     /** Answers on the coordinator, once the changes and all earlier ones are stored. */
-    public static CompletionStage<GroupSettings> apply(
+    public static CompletionStage<KafkaGroupSettings> apply(
             RecordCommand.KafkaConfigs request, StoredOffsets stored, MetadataService metadata) {
         JsonObject json = parse(request.entries().get(0));
         String group = json.getString("group");
@@ -69,7 +69,9 @@ public record GroupSettings(Map<String, String> configs, List<String> topics) {
                 .thenCompose(
                         before -> store(group, changesIn(values, group, state), stored, metadata))
                 .thenApply(
-                        done -> new GroupSettings(state.configsOf(group), state.topicsOf(group)));
+                        done ->
+                                new KafkaGroupSettings(
+                                        state.configsOf(group), state.topicsOf(group)));
     }
 
     private static JsonObject parse(Buffer entry) {
