@@ -8,6 +8,7 @@ import io.walrus.metadata.TopicName;
 import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.coordinator.StateMachine;
+import io.walrus.node.coordinator.StateMemory;
 import io.walrus.node.coordinator.Terms;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
@@ -49,7 +50,8 @@ public final class CommittedOffsets {
         this.runtime = runtime;
         this.metadata = metadata;
         this.ports = new StoredOffsets.KafkaPorts(nodeId, metadata, liveNodes);
-        this.terms = runtime.newTerms(LIMITS);
+        // The Kafka listener limits each partition, because it also holds the members.
+        this.terms = runtime.newTerms(LIMITS, StateMemory.unlimited());
         this.reports = new KafkaGroupReports(metadata::view);
         for (int index = 0; index < PARTITIONS; index++) {
             terms.keepLoaded(nameOf(index), new Machine(index, ports));
@@ -161,6 +163,11 @@ public final class CommittedOffsets {
         @Override
         public String owner() {
             return "the Kafka groups in " + nameOf(index);
+        }
+
+        @Override
+        public String acceptLoss() {
+            return "'walrus cluster accept-loss'";
         }
 
         @Override

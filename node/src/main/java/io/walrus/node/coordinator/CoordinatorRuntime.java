@@ -22,34 +22,22 @@ public final class CoordinatorRuntime {
     final Scheduler scheduler;
 
     private final LeaseHolder self;
-    private final StateMemory memory;
+
     private final List<Terms<?>> kinds = new CopyOnWriteArrayList<>();
 
-    /**
-     * @param stateBytesMax limits the heap that the states use together
-     */
     public CoordinatorRuntime(
-            LeaseHolder self,
-            MetadataService metadata,
-            CoordinatorNode node,
-            Scheduler scheduler,
-            long stateBytesMax) {
+            LeaseHolder self, MetadataService metadata, CoordinatorNode node, Scheduler scheduler) {
         this.self = self;
         this.metadata = metadata;
         this.node = node;
         this.scheduler = scheduler;
-        this.memory = new StateMemory(stateBytesMax);
     }
 
     /** Adds a kind of coordinator. */
-    public <C extends Coordinator> Terms<C> newTerms(Terms.Limits limits) {
-        var terms = new Terms<C>(this, limits);
+    public <C extends Coordinator> Terms<C> newTerms(Terms.Limits limits, StateMemory memory) {
+        var terms = new Terms<C>(this, limits, memory);
         kinds.add(terms);
         return terms;
-    }
-
-    public StateMemory memory() {
-        return memory;
     }
 
     /** Returns whether this node leads the open segment of a topic. */

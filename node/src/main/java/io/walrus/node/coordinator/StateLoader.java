@@ -8,6 +8,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.coordinator.StateMachine.Loaded;
 import io.walrus.node.coordinator.StateMachine.Replay;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
@@ -87,8 +88,12 @@ public final class StateLoader<S> {
         if (segment.isMissing(view)) {
             throw lost(
                     ("segment %d of %s was held by nodes %s, which left the cluster or lost their data."
-                                    + " Bring that data back, or give it up with 'walrus cluster accept-loss'")
-                            .formatted(number, topic.name(), segment.replicas()));
+                                    + " Bring that data back, or give it up with %s")
+                            .formatted(
+                                    number,
+                                    topic.name(),
+                                    segment.replicas(),
+                                    machine.acceptLoss()));
         }
         if (segment.state() != SegmentState.SEALED) {
             throw retry("segment %d of %s is not sealed yet".formatted(number, topic.name()));
@@ -148,8 +153,7 @@ public final class StateLoader<S> {
     }
 
     private RefusedException retry(String cause) {
-        return new RefusedException(
-                ErrorCode.NO_LEADER,
+        return Reason.RECOVERING.refusal(
                 "the state of %s is not available yet: %s; try again"
                         .formatted(machine.owner(), cause));
     }

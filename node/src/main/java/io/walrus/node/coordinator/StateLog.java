@@ -2,6 +2,7 @@ package io.walrus.node.coordinator;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.append.AppendResult;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
@@ -179,8 +180,7 @@ public final class StateLog {
     }
 
     static RefusedException notCoordinator(String owner) {
-        return new RefusedException(
-                ErrorCode.NO_LEADER,
+        return Reason.NOT_LEADER.refusal(
                 "this node does not coordinate %s at the moment; try again".formatted(owner));
     }
 

@@ -36,6 +36,9 @@ public interface StateMachine<S, C extends Coordinator> {
     /** Names the owner of the state in messages, such as "group billing of orders". */
     String owner();
 
+    /** Returns the command, in quotes, that gives up the missing segments of the state. */
+    String acceptLoss();
+
     /** Tells an operator, in full sentences, how to start again without the lost state. */
     String resetAdvice();
 

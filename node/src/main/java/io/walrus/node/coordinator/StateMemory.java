@@ -3,7 +3,9 @@ package io.walrus.node.coordinator;
 import io.walrus.node.task.FailureLog;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Counts the heap that the states of all coordinators on a node use together. Thread-safe. */
+/**
+ * Counts the heap that the states of one kind of coordinator use together on a node. Thread-safe.
+ */
 public final class StateMemory {
 
     /** A state of this size may always grow, so that a large one does not stop the others. */
@@ -11,10 +13,20 @@ public final class StateMemory {
 
     private final long bytesMax;
     private final AtomicLong usedBytes = new AtomicLong();
-    private final FailureLog full = new FailureLog(() -> "tracking more entries in groups");
+    private final FailureLog full = new FailureLog(() -> "growing the state of coordinators");
+    private final String whenFull;
 
-    StateMemory(long bytesMax) {
+    /**
+     * @param whenFull is logged at the limit, and tells an operator what to do
+     */
+    public StateMemory(long bytesMax, String whenFull) {
         this.bytesMax = bytesMax;
+        this.whenFull = whenFull;
+    }
+
+    /** For coordinators that enforce a limit of their own. */
+    public static StateMemory unlimited() {
+        return new StateMemory(Long.MAX_VALUE, "");
     }
 
     /** Returns whether a state of this size may grow. */
@@ -28,9 +40,7 @@ public final class StateMemory {
             full.succeeded();
         } else {
             full.failed(
-                    ("the state of groups has reached its limit of %d MiB, so large groups deliver no new"
-                                    + " entries; let the workers acknowledge some, or give the node a larger heap")
-                            .formatted(bytesMax >> 20));
+                    "the limit of %d MiB is reached, so %s".formatted(bytesMax >> 20, whenFull));
         }
     }
 }

@@ -238,7 +238,7 @@ final class Term<C extends Coordinator> {
     /** The lock keeps a tick from counting the state again after the end. */
     private synchronized void count(long stateBytes) {
         long bytes = isEnded ? 0 : stateBytes;
-        runtime.memory().add(bytes - countedBytes);
+        terms.memory.add(bytes - countedBytes);
         countedBytes = bytes;
     }
 

@@ -34,6 +34,7 @@ public final class Terms<C extends Coordinator> {
 
     final CoordinatorRuntime runtime;
     final Limits limits;
+    final StateMemory memory;
 
     /** Limits the memory that the loads after a failover use together. */
     final ConcurrencyLimit reads = new ConcurrencyLimit(READS_MAX);
@@ -44,9 +45,10 @@ public final class Terms<C extends Coordinator> {
     private final Map<String, StateMachine<?, C>> keptLoaded = new ConcurrentHashMap<>();
     private volatile Consumer<C> whenLoaded = coordinator -> {};
 
-    Terms(CoordinatorRuntime runtime, Limits limits) {
+    Terms(CoordinatorRuntime runtime, Limits limits, StateMemory memory) {
         this.runtime = runtime;
         this.limits = limits;
+        this.memory = memory;
     }
 
     /**

@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
  * delayed or blocked in a group that is ordered by key. A new coordinator reads about 8 MB per
  * million entries when it takes over.
  */
-public final class GroupMemory {
+final class GroupMemory {
 
     /** Read-ahead that no worker has asked for in this time is released. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -43,7 +43,6 @@ public final class GroupMemory {
     private final Ticker ticker;
 
     // Separate limits, so that a dead-letter topic that is down does not delay a redrive.
-
     private final ConcurrencyLimit redriveReads = new ConcurrencyLimit(JOBS_MAX);
     private final ConcurrencyLimit letterBatches = new ConcurrencyLimit(JOBS_MAX);
 
@@ -51,7 +50,7 @@ public final class GroupMemory {
      * @param readAhead pays for entries that are read before a worker asks for them
      * @param states limits the memory that tracks unfinished entries
      */
-    public GroupMemory(MemoryBudget readAhead, StateMemory states, Scheduler scheduler) {
+    GroupMemory(MemoryBudget readAhead, StateMemory states, Scheduler scheduler) {
         this.readAhead = readAhead;
         this.states = states;
         this.clockNanos = scheduler::nanoTime;

@@ -14,7 +14,9 @@ import io.walrus.node.coordinator.CoordinatorNode;
 import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.coordinator.StateMachine;
+import io.walrus.node.coordinator.StateMemory;
 import io.walrus.node.coordinator.Terms;
+import io.walrus.node.read.ReadErrors;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -98,6 +100,7 @@ public final class Groups {
 
     /**
      * @param readAhead pays for entries that are read before a worker asks for them
+     * @param stateBytesMax limits the memory that tracks unfinished entries
      * @param clockMillis a wall clock, which may step in either direction
      */
     public Groups(
@@ -105,13 +108,18 @@ public final class Groups {
             MetadataService metadata,
             Node node,
             MemoryBudget readAhead,
+            long stateBytesMax,
             Scheduler scheduler,
             LongSupplier clockMillis) {
         this.runtime = runtime;
-        this.terms = runtime.newTerms(LIMITS);
+        var states =
+                new StateMemory(
+                        stateBytesMax,
+                        "large groups deliver no new entries; let the workers acknowledge some, or give the node a larger heap");
+        this.terms = runtime.newTerms(LIMITS, states);
         this.metadata = metadata;
         this.node = node;
-        this.memory = new GroupMemory(readAhead, runtime.memory(), scheduler);
+        this.memory = new GroupMemory(readAhead, states, scheduler);
         this.scheduler = scheduler;
         this.clockMillis = clockMillis;
         this.wallOffsetMillis = wallOffsetMillis();
@@ -166,23 +174,19 @@ public final class Groups {
         wakeIfClockHasStepped();
         var unloaded = new ArrayList<TopicMetadata>();
         for (String name : PendingSets.takeAll(changed)) {
-            metadata.view()
-                    .topic(name)
-                    .filter(runtime::isLedHere)
-                    .ifPresent(
-                            own ->
-                                    terms.loaded(name)
-                                            .map(GroupCoordinator::group)
-                                            .filter(group -> group.id() == own.id())
-                                            .ifPresentOrElse(
-                                                    group ->
-                                                            watch(
-                                                                    own,
-                                                                    group.topic()
-                                                                            .knownIn(
-                                                                                    metadata
-                                                                                            .view())),
-                                                    () -> unloaded.add(own)));
+            TopicMetadata own = metadata.view().topic(name).filter(runtime::isLedHere).orElse(null);
+            if (own == null) {
+                continue;
+            }
+            Optional<GroupOfTopic> loaded =
+                    terms.loaded(name)
+                            .map(GroupCoordinator::group)
+                            .filter(group -> group.id() == own.id());
+            if (loaded.isPresent()) {
+                watch(own, loaded.get().topic().knownIn(metadata.view()));
+            } else {
+                unloaded.add(own);
+            }
         }
         if (!unloaded.isEmpty()) {
             Map<Long, TopicMetadata> byId = new HashMap<>();
@@ -391,6 +395,11 @@ public final class Groups {
         @Override
         public String owner() {
             return group.toString();
+        }
+
+        @Override
+        public String acceptLoss() {
+            return ReadErrors.acceptLoss(group.topic().name());
         }
 
         @Override

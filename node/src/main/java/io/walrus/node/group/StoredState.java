@@ -2,6 +2,7 @@ package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.coordinator.StateLog;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
@@ -175,8 +176,7 @@ final class StoredState {
                 .thenRun(
                         () -> {
                             if (!hasTopic.getAsBoolean()) {
-                                throw new RefusedException(
-                                        ErrorCode.NO_LEADER,
+                                throw Reason.CHANGED.refusal(
                                         "the group's topic was deleted during the request; try again");
                             }
                         });

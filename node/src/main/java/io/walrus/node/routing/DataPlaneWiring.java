@@ -156,9 +156,7 @@ public final class DataPlaneWiring {
         this.transfer =
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
         var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, gate);
-        this.coordinators =
-                new CoordinatorRuntime(
-                        self, metadata, groupNode, scheduler, Runtime.getRuntime().maxMemory() / 4);
+        this.coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
         this.committedOffsets =
                 new CommittedOffsets(coordinators, self.nodeId(), metadata, liveNodes);
         this.groups =
@@ -167,6 +165,7 @@ public final class DataPlaneWiring {
                         metadata,
                         groupNode,
                         memory.budget(NodeMemory.Use.READ_AHEAD),
+                        Runtime.getRuntime().maxMemory() / 4,
                         scheduler,
                         store.clock()::latestMillis);
 

@@ -43,8 +43,7 @@ public final class OneCoordinator implements CoordinatorNode {
     public final FakeMetadata metadata = new FakeMetadata();
     public final ManualScheduler scheduler = new ManualScheduler();
     final CoordinatorRuntime runtime =
-            new CoordinatorRuntime(
-                    new LeaseHolder(1, "store-1", 1), metadata, this, scheduler, Long.MAX_VALUE);
+            new CoordinatorRuntime(new LeaseHolder(1, "store-1", 1), metadata, this, scheduler);
     public final CommittedOffsets offsets =
             new CommittedOffsets(runtime, 1, metadata, () -> Set.of(1, 2));
 

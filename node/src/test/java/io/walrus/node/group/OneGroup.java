@@ -119,18 +119,14 @@ final class OneGroup implements Groups.Node {
         create("t");
         create(ownName());
         runtime =
-                new CoordinatorRuntime(
-                        new LeaseHolder(1, "store-1", 1),
-                        metadata,
-                        this,
-                        scheduler,
-                        STATE_BYTES_MAX);
+                new CoordinatorRuntime(new LeaseHolder(1, "store-1", 1), metadata, this, scheduler);
         groups =
                 new Groups(
                         runtime,
                         metadata,
                         this,
                         budget,
+                        STATE_BYTES_MAX,
                         scheduler,
                         () -> scheduler.currentTimeMillis() + wallOffsetMillis);
     }
