@@ -23,6 +23,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.node.options.Advertised;
+import io.walrus.node.options.NodeOption;
 import io.walrus.node.options.OptionRules;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.options.OptionsText;
@@ -117,6 +118,8 @@ import java.util.function.Consumer;
  *     has an empty data directory; it has no effect on other nodes
  * @param kafkaRebalanceDelayMillis the time that an empty Kafka consumer group waits for more
  *     members before its first assignment
+ * @param initialFeatureLevel the highest feature level at which a cluster that this node creates
+ *     starts; 0 for the newest
  */
 public record NodeOptions(
         int nodeId,
@@ -167,7 +170,8 @@ public record NodeOptions(
         long rebalanceRate,
         String raftTls,
         boolean bootstrap,
-        long kafkaRebalanceDelayMillis) {
+        long kafkaRebalanceDelayMillis,
+        int initialFeatureLevel) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -199,6 +203,7 @@ public record NodeOptions(
         TOPICS_MAX.check(topicsMax);
         MONITOR_MILLIS.check(monitorMillis);
         REPLICAS.check(replicas);
+        OptionRules.checkInitialLevel(initialFeatureLevel, replicas);
         OptionRules.checkMemory(memoryBytesMax);
         RPC_TIMEOUT_MILLIS.check(rpcTimeoutMillis);
         Advertised.parse("raft advertise host", raftAdvertiseHost, false);
@@ -321,7 +326,8 @@ public record NodeOptions(
                 rebalanceRate,
                 raftTls,
                 bootstrap,
-                (long) KAFKA_REBALANCE_DELAY_MILLIS.byDefault());
+                (long) KAFKA_REBALANCE_DELAY_MILLIS.byDefault(),
+                (int) NodeOption.INITIAL_FEATURE_LEVEL.byDefault());
     }
 
     /** Creates options in which everything after {@code storage} has its default value. */
@@ -626,5 +632,6 @@ public record NodeOptions(
         public String raftTls;
         public boolean bootstrap;
         public long kafkaRebalanceDelayMillis;
+        public int initialFeatureLevel;
     }
 }

@@ -89,7 +89,10 @@ final class ClusterApiTest {
                                         .isEqualTo(shown.getJsonArray("reasons"));
                             }
                             assertThat(cluster.get("/metrics").body())
-                                    .contains("walrus_health{node=\"1\"} 1.0");
+                                    .contains(
+                                            "walrus_health{node=\"1\"} 1.0",
+                                            "walrus_feature_level{node=\"1\"} 9.0",
+                                            "walrus_feature_level_possible{node=\"1\"} 9.0");
                         });
     }
 

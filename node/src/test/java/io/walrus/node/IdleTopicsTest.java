@@ -21,7 +21,7 @@ class IdleTopicsTest {
     void failoversAndRestartsAddOneSegmentAndNoStream(@TempDir Path dir) {
         try (ThreeNodes three = ThreeNodes.start(dir, draft -> draft.rpcTimeoutMillis = 60_000)) {
             askAll(three, 1, "REGISTER %s", "OK");
-            await().until(() -> three.node(1).view().featureLevel() >= FeatureLevel.BATCHES);
+
             assertThat(three.node(1).logStats().topics()).isZero();
             askAll(three, 1, "PUT %s first", "OK");
             ClusterMetadata written = three.node(1).view();

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.walrus.metadata.FeatureLevel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -236,8 +237,14 @@ class LeadershipTransferTest {
     }
 
     @Test
-    void aNodeThatHoldsTheOnlyCopyLeavesOnlyByForce() {
-        try (ThreeNodes three = ThreeNodes.start(dir, draft -> draft.replicas = 1);
+    void nodeWithTheOnlyCopyLeavesOnlyByForceBeforeReplication() {
+        try (ThreeNodes three =
+                        ThreeNodes.start(
+                                dir,
+                                draft -> {
+                                    draft.replicas = 1;
+                                    draft.initialFeatureLevel = FeatureLevel.FIRST;
+                                });
                 RawClient one = three.connect(1)) {
             one.ask("REGISTER events");
             one.ask("PUT events a");
@@ -266,7 +273,13 @@ class LeadershipTransferTest {
     @ParameterizedTest
     @ValueSource(strings = {"force", "safe"})
     void nodeLeavesAlthoughItsEarlierDirectoryWasLostWithAnOpenSegment(String mode) {
-        try (ThreeNodes three = ThreeNodes.start(dir, draft -> draft.replicas = 1)) {
+        try (ThreeNodes three =
+                ThreeNodes.start(
+                        dir,
+                        draft -> {
+                            draft.replicas = 1;
+                            draft.initialFeatureLevel = FeatureLevel.FIRST;
+                        })) {
             String topic = "events-0";
             try (RawClient one = three.connect(1)) {
                 for (int i = 1;

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Enough topics for feature level 7, so that recoveries and repairs send BULK over TCP. */
+/** Enough topics that recoveries and repairs send BULK over TCP. */
 final class ManyTopicsFailoverTest {
 
     private static final int TOPICS = Boolean.getBoolean("walrus.thorough") ? 1_000 : 100;

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.wiring.NodeWiring;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,7 +66,13 @@ class ReplicasReportTest {
         Logger logger = (Logger) LoggerFactory.getLogger(NodeWiring.class);
         said.start();
         logger.addAppender(said);
-        try (ThreeNodes nodes = ThreeNodes.start(dir, draft -> draft.replicas = 1);
+        try (ThreeNodes nodes =
+                        ThreeNodes.start(
+                                dir,
+                                draft -> {
+                                    draft.replicas = 1;
+                                    draft.initialFeatureLevel = FeatureLevel.FIRST;
+                                });
                 RawClient client = nodes.connect(1)) {
             said.list.clear();
             nodes.stop(3);

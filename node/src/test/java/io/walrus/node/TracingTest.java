@@ -346,7 +346,9 @@ class TracingTest {
 
     @Test
     void withoutAPolicyOnlyRecordsCarryTheTraceAndTheFeatureLevelStays(@TempDir Path dir) {
-        try (NodeFixture fresh = NodeFixture.start(dir)) {
+        try (NodeFixture fresh =
+                NodeFixture.start(
+                        dir, draft -> draft.initialFeatureLevel = FeatureLevel.REPLICAS)) {
             WalrusClient upgraded = connect(fresh, null);
             await(upgraded.register(topic));
             var bus = DurableEventBus.create(vertx, upgraded, new DurableEventBusOptions());

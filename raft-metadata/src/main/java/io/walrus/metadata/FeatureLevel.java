@@ -9,7 +9,8 @@ import java.util.concurrent.CompletionStage;
  * <p>Each command declares the level that it requires ({@link MetadataCommand#featureLevel()}). A
  * command above the cluster's current level ({@link ClusterMetadata#featureLevel()}) is accepted
  * only if every member supports it. The cluster then moves to that level and no longer admits nodes
- * that do not support it. Until then, any member can be downgraded to the previous release.
+ * that do not support it. Until then, any member can be downgraded to the previous release. A node
+ * proposes such a command only for an upgrade or for a request, never in the background.
  *
  * <table>
  * <caption>Levels</caption>
@@ -54,20 +55,16 @@ public final class FeatureLevel {
     /** Entries with keys, headers and times, and everything else that Kafka clients need. */
     public static final int RECORDS = 6;
 
-    /**
-     * Batches that cover many topics, and unused segments. A cluster that has used {@link
-     * #REPLICAS} moves to this level when topics are created and it then has at least {@value
-     * #MANY_TOPICS}, provided that every member supports the level.
-     */
+    /** Batches that cover many topics, and unused segments. */
     public static final int BATCHES = 7;
 
-    /** The number of topics, counting each partition, from which {@link #BATCHES} is used. */
+    /** The number of topics, counting each partition, from which {@link #BATCHES} pays off. */
     public static final int MANY_TOPICS = 64;
 
     /** Zones, the deletion of named cursors, and restores from a backup. */
     public static final int OPERATIONS = 8;
 
-    /** Losses that an operator has accepted, and restores into a cluster that is in use. */
+    /** Everything new in version 0.3.0, such as accepted losses and restores of single topics. */
     public static final int RECOVERY = 9;
 
     /** The highest level that this release supports. */
@@ -76,9 +73,8 @@ public final class FeatureLevel {
     private FeatureLevel() {}
 
     /**
-     * Returns whether a cluster in which a topic has just been created should move to {@link
-     * #BATCHES}. A small cluster gains little and keeps the option to downgrade. A cluster that has
-     * never used replication stays, because its level also decides how its nodes leave.
+     * Returns whether a cluster with replication has so many topics that it should be upgraded to
+     * {@link #BATCHES}.
      */
     public static boolean isBatchingDue(ClusterMetadata view) {
         return view.featureLevel() >= REPLICAS

@@ -28,12 +28,14 @@ final class ScriptedGroupConfigsTest {
                 script -> {
                     var ports = new KafkaPorts(script.cluster);
                     time.runFor(500);
-                    setHeartbeat(script, ports, true);
+                    assertThat(setHeartbeat(script, ports, true).errorCode()).isZero();
+                    assertThat(setHeartbeat(script, ports, false).errorMessage())
+                            .contains("walrus cluster upgrade");
                     assertThat(script.cluster.consensus.state().featureLevel())
                             .isLessThan(FeatureLevel.RECOVERY);
 
                     script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
-                    setHeartbeat(script, ports, false);
+                    assertThat(setHeartbeat(script, ports, false).errorCode()).isZero();
 
                     for (int round = 0; round < 3; round++) {
                         Machine coordinator = script.cluster.machine(coordinatorIn(script));
@@ -47,7 +49,8 @@ final class ScriptedGroupConfigsTest {
                 });
     }
 
-    private static void setHeartbeat(Script script, KafkaPorts ports, boolean validatesOnly) {
+    private static IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse setHeartbeat(
+            Script script, KafkaPorts ports, boolean validatesOnly) {
         var resource =
                 new IncrementalAlterConfigsRequestData.AlterConfigsResource()
                         .setResourceType(ConfigResource.Type.GROUP.id())
@@ -70,7 +73,7 @@ final class ScriptedGroupConfigsTest {
                                                 IncrementalAlterConfigsResponseData.class))
                         .orElseThrow();
 
-        assertThat(reply.responses().get(0).errorCode()).as("%s", reply).isZero();
+        return reply.responses().get(0);
     }
 
     private static int coordinatorIn(Script script) {

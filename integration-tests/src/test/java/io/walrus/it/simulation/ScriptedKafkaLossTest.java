@@ -81,7 +81,6 @@ final class ScriptedKafkaLossTest {
                 time,
                 3,
                 script -> {
-                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     script.clients.insist(new RecordCommand.Partitions(TOPIC, 1));
                     var ports = new KafkaPorts(script.cluster);
                     time.runFor(500);
@@ -89,6 +88,7 @@ final class ScriptedKafkaLossTest {
                             new KafkaPartition(new RecordClients(script.clients, TOPIC, 0), ports);
                     script.clients.insist(new Command.Replicas(TOPIC, 1));
                     produceAndRoll(script, partition);
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     steps.accept(script, partition);
                 });
     }

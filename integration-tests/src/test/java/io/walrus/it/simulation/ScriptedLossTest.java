@@ -127,7 +127,8 @@ final class ScriptedLossTest {
 
     @Test
     void appendThatNeedsAnOffsetWaitsForAnOrdinaryFailover() {
-        run(
+        runAt(
+                FeatureLevel.REPLICAS,
                 (script, faults) -> {
                     script.append(List.of("first"));
                     script.replicas().get(0).kill();

@@ -34,6 +34,7 @@ final class ScriptedRetentionTest {
                 time,
                 3,
                 script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.SIZES);
                     Machine wrong = script.cluster.machine(2);
                     wrong.kill();
                     wrong.setClockError(error);

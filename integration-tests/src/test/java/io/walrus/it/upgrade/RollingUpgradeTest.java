@@ -125,6 +125,7 @@ class RollingUpgradeTest {
             upgradeAndRollBack(Release.V0_2_0, released);
 
             kafka.finish();
+            upgradeAndRaiseTheLevel();
             cluster.passed();
         }
     }
@@ -226,6 +227,25 @@ class RollingUpgradeTest {
                         .formatted(
                                 recorder.history().operations().size(),
                                 (System.nanoTime() - startNanos) / 1_000_000_000));
+    }
+
+    /** This comes last, because an upgraded cluster cannot be rolled back. */
+    private void upgradeAndRaiseTheLevel() throws IOException {
+        upgrade(1);
+        upgrade(2);
+        assertThat(cluster.ask(1, "UPGRADE 9")).startsWith("ERR UNSUPPORTED");
+        upgrade(3);
+        assertThat(new JsonObject(cluster.ask(1, "METRICS")).getInteger("feature_level"))
+                .isEqualTo(8);
+
+        run(WalrusJar.path(), "cluster", "upgrade", "--yes");
+
+        await().atMost(WAIT)
+                .until(
+                        () ->
+                                new JsonObject(cluster.ask(3, "METRICS"))
+                                                .getInteger("feature_level")
+                                        == 9);
     }
 
     /** This comes last, because a cluster that has used records cannot be rolled back. */

@@ -48,6 +48,7 @@ public final class RecoverySummary {
                         + " last acknowledged entries may be lost, and cursors and groups may"
                         + " deliver entries again:",
                 summary.byTopic(plan.unsealed()));
+        summary.level(plan.recovered().featureLevel());
         summary.metadata(recovery.stored());
         return String.join(System.lineSeparator(), summary.lines) + System.lineSeparator();
     }
@@ -64,6 +65,16 @@ public final class RecoverySummary {
                                 count(last.topics().size() - groups, "topic"),
                                 count(cursors, "named cursor"),
                                 count(groups, "group")));
+    }
+
+    /** Without a majority, the operator cannot upgrade first. */
+    private void level(int recovered) {
+        if (recovered > last.featureLevel()) {
+            lines.add("");
+            lines.add(
+                    "To record these losses, the new cluster starts at feature level %d instead of %d, so it admits no node of an earlier release."
+                            .formatted(recovered, last.featureLevel()));
+        }
     }
 
     private void metadata(StoredMetadata stored) {

@@ -1,5 +1,6 @@
 package io.walrus.node.options;
 
+import io.walrus.metadata.FeatureLevel;
 import java.util.List;
 import java.util.Locale;
 
@@ -258,6 +259,19 @@ public enum NodeOption {
                                     + " cluster")
                     .range("replicas", 1, 7, "1 to 7")
                     .flag("N", "--replicas")),
+    INITIAL_FEATURE_LEVEL(
+            row(
+                            "initialFeatureLevel",
+                            Kind.NUMBER,
+                            0,
+                            "Highest feature level at which a new cluster starts, where 0 is the newest;"
+                                    + " applies only when this node creates a new cluster")
+                    .range(
+                            "initial feature level",
+                            0,
+                            FeatureLevel.NEWEST,
+                            "0 (the newest) to " + FeatureLevel.NEWEST)
+                    .flag("LEVEL", "--initial-feature-level")),
     ZONE(
             row(
                             "zone",

@@ -2,6 +2,7 @@ package io.walrus.node.options;
 
 import static io.walrus.node.options.NodeOption.MEMORY_BYTES_MAX;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.ReadRule;
 import io.walrus.text.TimeSpan;
 import io.walrus.wal.Backend;
@@ -28,6 +29,15 @@ public final class OptionRules {
             throw new IllegalArgumentException(
                     "a node that joins a cluster must have a client port, because other nodes"
                             + " forward requests to it; got -1 (no port)");
+        }
+    }
+
+    public static void checkInitialLevel(int level, int replicas) {
+        NodeOption.INITIAL_FEATURE_LEVEL.check(level);
+        if (level > 0 && level < FeatureLevel.REPLICAS && replicas > 1) {
+            throw new IllegalArgumentException(
+                    "feature level %d has no replication, but --replicas is %d; use --replicas 1, or a level from %d"
+                            .formatted(level, replicas, FeatureLevel.REPLICAS));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.walrus.node.wiring;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.options.Advertised;
@@ -39,6 +40,10 @@ final class MemberOptions {
                 .expectedCluster(folders.expectedCluster())
                 .bootstrap(options.join().isEmpty())
                 .foundsIfAllAreNew(options.bootstrap() && options.nodeId() == 1)
+                .initialFeatureLevel(
+                        options.initialFeatureLevel() == 0
+                                ? FeatureLevel.NEWEST
+                                : options.initialFeatureLevel())
                 .replicationFactor(options.replicas())
                 .ackQuorum(options.replicas() / 2 + 1)
                 .proposalTimeoutMillis(Math.max(1, options.rpcTimeoutMillis() / PROPOSALS_PER_RPC))

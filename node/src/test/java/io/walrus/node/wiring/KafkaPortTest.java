@@ -55,7 +55,9 @@ class KafkaPortTest {
 
     @Test
     void addressIsPublishedOnlyWhileTheNodeHasThePort() throws IOException {
-        try (NodeFixture plain = NodeFixture.start(dir)) {
+        try (NodeFixture plain =
+                NodeFixture.start(
+                        dir, draft -> draft.initialFeatureLevel = FeatureLevel.REPLICAS)) {
             assertThat(plain.node().kafkaPort()).isEqualTo(NodeOptions.NO_PORT);
             assertThat(plain.node().view().featureLevel()).isLessThan(FeatureLevel.RECORDS);
             assertThatThrownBy(plain.node()::kafkaBootstrapServers)

@@ -44,6 +44,7 @@ public final class RaftMetadataOptions {
     private boolean tlsRequired;
     private LongSupplier nanoClock = System::nanoTime;
     private int featureLevel = FeatureLevel.NEWEST;
+    private int initialFeatureLevel = FeatureLevel.FIRST;
 
     public RaftMetadataOptions() {}
 
@@ -76,6 +77,7 @@ public final class RaftMetadataOptions {
         tlsRequired = other.tlsRequired;
         nanoClock = other.nanoClock;
         featureLevel = other.featureLevel;
+        initialFeatureLevel = other.initialFeatureLevel;
     }
 
     public int nodeId() {
@@ -424,6 +426,26 @@ public final class RaftMetadataOptions {
      */
     public RaftMetadataOptions featureLevel(int value) {
         featureLevel = value;
+        return this;
+    }
+
+    public int initialFeatureLevel() {
+        return initialFeatureLevel;
+    }
+
+    /**
+     * Sets the feature level of a cluster that this member founds. The cluster starts lower if it
+     * is founded {@linkplain #foundsIfAllAreNew together} with a node that lacks the level. A value
+     * below {@link FeatureLevel#SIZES}, such as the default, leaves the level to the first command
+     * that needs one.
+     */
+    public RaftMetadataOptions initialFeatureLevel(int value) {
+        if (value < FeatureLevel.FIRST || value > FeatureLevel.NEWEST) {
+            throw new IllegalArgumentException(
+                    "initialFeatureLevel must be between %d and %d, got %d"
+                            .formatted(FeatureLevel.FIRST, FeatureLevel.NEWEST, value));
+        }
+        initialFeatureLevel = value;
         return this;
     }
 }

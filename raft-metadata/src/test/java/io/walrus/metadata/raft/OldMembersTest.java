@@ -8,6 +8,7 @@ import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
+import io.walrus.metadata.raft.transport.FreePort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,6 +36,39 @@ final class OldMembersTest {
     @AfterEach
     void close() {
         members.close();
+    }
+
+    @Test
+    void newClusterStartsAtTheLevelOfItsOldestFoundingMember() throws IOException {
+        int port = FreePort.free("127.0.0.1");
+        RaftMetadata old =
+                members.launch(
+                        members.options(2)
+                                .featureLevel(FeatureLevel.OPERATIONS)
+                                .join(List.of("127.0.0.1:" + port)));
+        members.start(
+                members.options(1)
+                        .raftPort(port)
+                        .foundsIfAllAreNew(true)
+                        .initialFeatureLevel(FeatureLevel.NEWEST));
+
+        Members.await(old.ready());
+        assertThat(old.view().featureLevel()).isEqualTo(FeatureLevel.OPERATIONS);
+    }
+
+    @Test
+    void newClusterStartsAtItsInitialLevelAndARestartDoesNotRaiseIt() {
+        RaftMetadata founder =
+                members.start(members.options(1).initialFeatureLevel(FeatureLevel.OPERATIONS));
+        assertThat(founder.view().featureLevel()).isEqualTo(FeatureLevel.OPERATIONS);
+
+        members.stop(1);
+        RaftMetadata restarted =
+                members.start(
+                        members.options(1)
+                                .bootstrap(true)
+                                .initialFeatureLevel(FeatureLevel.NEWEST));
+        assertThat(restarted.view().featureLevel()).isEqualTo(FeatureLevel.OPERATIONS);
     }
 
     @Test

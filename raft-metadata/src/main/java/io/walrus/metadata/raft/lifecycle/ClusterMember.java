@@ -180,6 +180,7 @@ public final class ClusterMember {
                                 identity.clusterId(),
                                 options.replicationFactor(),
                                 options.ackQuorum()),
+                        Math.min(options.initialFeatureLevel(), options.featureLevel()),
                         raftNode,
                         leader,
                         voters,

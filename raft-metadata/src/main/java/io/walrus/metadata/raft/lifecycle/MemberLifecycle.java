@@ -255,6 +255,7 @@ public final class MemberLifecycle {
                             port,
                             executor,
                             () -> closing,
+                            members::heardFounder,
                             this::startDiscovered)
                     .begin();
         }

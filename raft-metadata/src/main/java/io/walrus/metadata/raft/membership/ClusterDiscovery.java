@@ -13,6 +13,7 @@ import io.walrus.metadata.raft.transport.PortNames;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 
 /**
  * Asks the members that a new node was told to join, one after the other, which cluster they are in
@@ -39,6 +40,7 @@ public final class ClusterDiscovery {
     private final MemberPort port;
     private final SingleThreadExecutor executor;
     private final BooleanSupplier isClosing;
+    private final IntConsumer onFounderLevel;
     private final Found found;
     private final MetadataCodec codec = new MetadataCodec();
     private int next;
@@ -51,6 +53,9 @@ public final class ClusterDiscovery {
         void accept(String clusterId, String raftName, Stage stage);
     }
 
+    /**
+     * @param onFounderLevel gets the feature level of each node that has no cluster either
+     */
     public ClusterDiscovery(
             RaftMetadataOptions options,
             String storeId,
@@ -58,6 +63,7 @@ public final class ClusterDiscovery {
             MemberPort port,
             SingleThreadExecutor executor,
             BooleanSupplier isClosing,
+            IntConsumer onFounderLevel,
             Found found) {
         this.options = options;
         this.storeId = storeId;
@@ -65,6 +71,7 @@ public final class ClusterDiscovery {
         this.port = port;
         this.executor = executor;
         this.isClosing = isClosing;
+        this.onFounderLevel = onFounderLevel;
         this.found = found;
     }
 
@@ -100,6 +107,9 @@ public final class ClusterDiscovery {
 
     private void askName(String asked, PortFrame reply, Throwable why) {
         boolean hasNoCluster = why instanceof PortException said && said.isFromNodeWithoutCluster();
+        if (hasNoCluster) {
+            onFounderLevel.accept(((PortException) why).featureLevelOfNode());
+        }
         answersWithoutCluster = hasNoCluster ? answersWithoutCluster + 1 : 0;
         boolean mayFound = options.foundsIfAllAreNew() && options.expectedCluster().isEmpty();
         if (mayFound && answersWithoutCluster == options.join().size()) {

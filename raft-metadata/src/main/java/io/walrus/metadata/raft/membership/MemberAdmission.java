@@ -40,6 +40,7 @@ public final class MemberAdmission {
     private static final long BUSY_NANOS_MAX = 10_000_000_000L;
 
     private final FoundCluster founding;
+    private final int initialLevel;
     private final RaftNode raftNode;
     private final LeaseGranter leader;
     private final Voters voters;
@@ -56,6 +57,7 @@ public final class MemberAdmission {
 
     public MemberAdmission(
             FoundCluster founding,
+            int initialLevel,
             RaftNode raftNode,
             LeaseGranter leader,
             Voters voters,
@@ -67,6 +69,7 @@ public final class MemberAdmission {
             SingleThreadExecutor executor,
             Function<MetadataCommand, CompletableFuture<Outcome>> propose) {
         this.founding = founding;
+        this.initialLevel = initialLevel;
         this.raftNode = raftNode;
         this.leader = leader;
         this.voters = voters;
@@ -88,6 +91,18 @@ public final class MemberAdmission {
         ClusterMetadata view = published.view();
         if (view.clusterId().isEmpty()) {
             return step("the cluster is being created", () -> propose.apply(founding));
+        }
+        int level = Math.min(initialLevel, members.foundersLevel());
+        // A recovered cluster can be without members too, but it keeps its level with its topics.
+        boolean isNew = view.nodes().isEmpty() && view.topics().isEmpty();
+        if (isNew && level >= FeatureLevel.SIZES && level > view.featureLevel()) {
+            // After a restart, the view looks new until the log has been replayed.
+            if (!leader.leads()) {
+                return waiting("the leader is taking over");
+            }
+            return step(
+                    "the cluster is being created",
+                    () -> propose.apply(new MetadataCommand.UseFeatureLevel(level)));
         }
         Optional<PortMessages.JoinReply> isNotUnderstood = withoutWhatTheClusterUses(node);
         if (isNotUnderstood.isPresent()) {

@@ -1,5 +1,6 @@
 package io.walrus.metadata.raft.replication;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.codec.MetadataFormatException;
@@ -17,6 +18,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Where each member of this node's cluster is, and what it understands: from the state, from proved
@@ -36,6 +38,7 @@ public final class KnownMembers {
     private final MetadataCodec codec = new MetadataCodec();
     private final Map<String, Known> byStore = new ConcurrentHashMap<>();
     private final Map<String, Integer> levels = new ConcurrentHashMap<>();
+    private final AtomicInteger foundersLevel = new AtomicInteger(FeatureLevel.NEWEST);
     private volatile Path file;
 
     /**
@@ -108,6 +111,16 @@ public final class KnownMembers {
             update(now);
         }
         return claim;
+    }
+
+    /** Notes the feature level of a node that is waiting for this one to found the cluster. */
+    public void heardFounder(int featureLevel) {
+        foundersLevel.accumulateAndGet(featureLevel, Math::min);
+    }
+
+    /** The highest feature level that all such nodes support. */
+    public int foundersLevel() {
+        return foundersLevel.get();
     }
 
     /** From now on the member is there. */

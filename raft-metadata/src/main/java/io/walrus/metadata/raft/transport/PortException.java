@@ -1,5 +1,9 @@
 package io.walrus.metadata.raft.transport;
 
+import io.walrus.metadata.FeatureLevel;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
 /**
  * A call to another member got no answer. Whether it was carried out is in {@link
  * #mayHaveHappened()}.
@@ -12,6 +16,8 @@ public final class PortException extends Exception {
      * must not change.
      */
     static final String NO_CLUSTER = "that node has not joined a cluster yet";
+
+    private static final Pattern LEVEL = Pattern.compile("at feature level (\\d{1,9}), ");
 
     private final Kind kind;
 
@@ -46,5 +52,16 @@ public final class PortException extends Exception {
      */
     public boolean isFromNodeWithoutCluster() {
         return String.valueOf(getMessage()).endsWith(NO_CLUSTER);
+    }
+
+    /** The answer of a node that belongs to no cluster. */
+    static String noCluster(int featureLevel) {
+        return "at feature level %d, %s".formatted(featureLevel, NO_CLUSTER);
+    }
+
+    /** Returns the feature level that such a node supports. Version 0.2.0 does not state it. */
+    public int featureLevelOfNode() {
+        Matcher stated = LEVEL.matcher(String.valueOf(getMessage()));
+        return stated.find() ? Integer.parseInt(stated.group(1)) : FeatureLevel.OPERATIONS;
     }
 }

@@ -18,7 +18,7 @@ final class PortSession {
     /** A member of an older release logs this as the reason why it found nobody. */
     private static final String TOO_OLD =
             "this cluster uses features that the caller's release does not understand: start that"
-                    + " node with the release of the other members";
+                    + " node with the release of the other members, or create the cluster with a lower --initial-feature-level";
 
     /** Members without TLS, including those of older releases, log this. */
     private static final String TLS_REQUIRED =
@@ -178,7 +178,7 @@ final class PortSession {
     private void refuseStranger(PortFrame frame, Hello hello) {
         String own = policy.self().clusterId();
         if (own.isEmpty() && hello.clusterId().isEmpty()) {
-            refuse(frame.callId(), PortException.NO_CLUSTER);
+            refuse(frame.callId(), PortException.noCluster(policy.self().featureLevel()));
             return;
         }
         if (!ClusterIds.replaces(own, hello.clusterId())) {
