@@ -103,7 +103,7 @@ final class ModuleMap {
             node.logging            : node.task
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node                    : metadata metadata.raft metadata.raft.classpath node.logging node.options wal
-            node.membership         : metadata metadata.lease metadata.raft node.routing protocol node.upgrade
+            node.membership         : metadata metadata.lease metadata.raft node.routing protocol node.upgrade node.segment
             node.security           : node node.access node.observe node.tls text
             node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.console node.directory node.group node.membership node.observe node.options node.peer node.protocol node.replica node.retention node.routing node.security node.spi node.storage node.task protocol text wal node.upgrade node.plane node.segment
             node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.observe node.protocol node.storage node.task node.wiring wal

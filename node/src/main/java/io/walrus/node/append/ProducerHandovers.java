@@ -7,6 +7,7 @@ import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.ProducerHistory;
@@ -16,7 +17,6 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.upgrade.Upgrades;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -215,7 +215,7 @@ final class ProducerHandovers implements ProducerHandover.Node {
     }
 
     private static RefusedException unanswered(StoredSegment segment, String why) {
-        return new RefusedException(ErrorCode.NO_LEADER, "cannot read " + segment + ": " + why);
+        return Reason.PEER_UNAVAILABLE.refusal("cannot read " + segment + ": " + why);
     }
 
     @Override

@@ -10,10 +10,9 @@ import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.coordinator.StateMachine;
 import io.walrus.node.coordinator.StateMemory;
 import io.walrus.node.coordinator.Terms;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -92,14 +91,12 @@ public final class CommittedOffsets {
     public CompletionStage<StoredOffsets> stored(int index) {
         return partition(metadata.view(), index)
                 .map(own -> terms.coordinator(own, new Machine(index, ports)))
-                .orElseGet(
-                        () -> CompletableFuture.failedStage(new RefusedException(unknownTopic())));
+                .orElseGet(() -> CompletableFuture.failedStage(unknownTopic()));
     }
 
     /** The error of a node whose view does not have the offsets topic. */
-    public static Reply.Err unknownTopic() {
-        return new Reply.Err(
-                ErrorCode.NO_LEADER,
+    public static RefusedException unknownTopic() {
+        return Reason.STALE_VIEW.refusal(
                 "this node does not know %s yet; try again".formatted(OffsetsTopic.NAME));
     }
 

@@ -9,9 +9,9 @@ import io.walrus.node.read.EntryCollector;
 import io.walrus.node.read.ReadBatch;
 import io.walrus.node.read.ReadErrors;
 import io.walrus.node.read.TopicReads;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -193,7 +193,7 @@ final class CursorSource implements SharedCursor.Source {
 
         NotOwnerException(String topic, String why) {
             super(
-                    ErrorCode.NO_LEADER,
+                    Reason.NOT_LEADER,
                     "no node may move the shared cursor of %s at the moment%s; try again"
                             .formatted(topic, why));
         }

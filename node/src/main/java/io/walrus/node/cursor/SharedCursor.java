@@ -5,10 +5,10 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.node.read.EntryCollector;
 import io.walrus.node.read.EntryForm;
 import io.walrus.node.read.ReadBatch;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.SerialTask;
-import io.walrus.protocol.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -474,8 +474,7 @@ public final class SharedCursor {
 
     /** The next segment, and with it the owner of the cursor, is not known yet. */
     private static RefusedException standsStill() {
-        return new RefusedException(
-                ErrorCode.NO_LEADER,
+        return Reason.RECOVERING.refusal(
                 "the shared cursor cannot move until the cluster has opened the topic's next segment; try again");
     }
 }

@@ -3,6 +3,7 @@ package io.walrus.node.group;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.read.ReadBatch;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
@@ -54,8 +55,7 @@ final class CheckedEntries implements EntrySource {
     }
 
     private RefusedException retry(String cause) {
-        return new RefusedException(
-                ErrorCode.NO_LEADER,
+        return Reason.CHANGED.refusal(
                 "the group could not read topic %s (%s); try again".formatted(topic, cause));
     }
 }

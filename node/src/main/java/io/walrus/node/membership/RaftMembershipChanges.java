@@ -13,6 +13,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.routing.DataPlaneWiring;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -72,22 +73,24 @@ public final class RaftMembershipChanges implements MembershipChanges {
                 .compose(drained -> plane.leadsNothing() ? done(Reply.ok()) : keptAll())
                 .otherwise(
                         late ->
-                                new Reply.Err(
-                                        ErrorCode.NO_LEADER,
-                                        "draining did not finish within %d s and continues in the background: %s"
-                                                .formatted(
-                                                        DRAIN_MILLIS_MAX / 1_000,
-                                                        late.getMessage())));
+                                Reason.UNFINISHED
+                                        .refusal(
+                                                "draining did not finish within %d s and continues in the background: %s"
+                                                        .formatted(
+                                                                DRAIN_MILLIS_MAX / 1_000,
+                                                                late.getMessage()))
+                                        .reply());
     }
 
     /** What is refused leaves no trace: a node that leads is not held for one that is going. */
     private Future<Reply> keptAll() {
         return undrainThen(
-                new Reply.Err(
-                        ErrorCode.NO_LEADER,
-                        "no other live node can take over from node "
-                                + nodeId
-                                + ", so it remains the leader of its topics"));
+                Reason.NO_LIVE_NODE
+                        .refusal(
+                                "no other live node can take over from node "
+                                        + nodeId
+                                        + ", so it remains the leader of its topics")
+                        .reply());
     }
 
     /** Where no majority agrees in time, the node goes on asking behind the refusal. */
@@ -213,15 +216,18 @@ public final class RaftMembershipChanges implements MembershipChanges {
                 .map(copied -> Reply.ok())
                 .otherwise(
                         late ->
-                                new Reply.Err(
-                                        ErrorCode.NO_LEADER,
-                                        "node %d still has to copy %d segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume"
-                                                .formatted(
-                                                        nodeId,
-                                                        plane.segmentsToCopy(),
-                                                        late instanceof TimeoutException
-                                                                ? ""
-                                                                : " (" + late.getMessage() + ")")));
+                                Reason.UNFINISHED
+                                        .refusal(
+                                                "node %d still has to copy %d segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume"
+                                                        .formatted(
+                                                                nodeId,
+                                                                plane.segmentsToCopy(),
+                                                                late instanceof TimeoutException
+                                                                        ? ""
+                                                                        : " ("
+                                                                                + late.getMessage()
+                                                                                + ")"))
+                                        .reply());
     }
 
     @Override
@@ -301,7 +307,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
                                                 + " read those entries. Alternatively, REMOVE %d force gives"
                                                 + " them up")
                                         .formatted(node, refused.found(), node));
-                default -> new Reply.Err(ErrorCode.NO_LEADER, refused.message());
+                default -> Reason.UNFINISHED.refusal(refused.message()).reply();
             };
         }
         return new Reply.Err(
@@ -364,7 +370,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
         }
         return refused.code() == RefusalCode.ONLY_COPY
                 ? onlyCopy(refused.found())
-                : new Reply.Err(ErrorCode.NO_LEADER, refused.message());
+                : Reason.UNFINISHED.refusal(refused.message()).reply();
     }
 
     private Reply onlyCopy(String held) {

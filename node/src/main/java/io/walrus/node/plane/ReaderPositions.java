@@ -7,7 +7,6 @@ import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupStatus;
 import io.walrus.node.read.TopicOffsets;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
 import java.util.List;
 import java.util.Map;
@@ -55,9 +54,6 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
 
     private CursorPosition placeOf(long offset, TopicMetadata partition) {
         return TopicOffsets.placeOf(partition, Math.max(offset, partition.startOffset()))
-                .orElseThrow(
-                        () ->
-                                new RefusedException(
-                                        TopicOffsets.unknown(metadata.view(), partition)));
+                .orElseThrow(() -> TopicOffsets.unknown(metadata.view(), partition));
     }
 }

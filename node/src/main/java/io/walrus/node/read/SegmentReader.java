@@ -74,7 +74,7 @@ public final class SegmentReader {
                 .thenCompose(
                         isUpToDate -> {
                             if (!isUpToDate) {
-                                throw new RefusedException(Refusals.unreachable());
+                                throw Refusals.noQuorum();
                             }
                             return readAfterCatchUp(segment, offset, isForwarded, sink);
                         });

@@ -6,9 +6,9 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.protocol.ErrorCode;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ReadableEntries;
-import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -94,7 +94,7 @@ public final class TopicOffsets {
     }
 
     /** The refusal of a request that needs offsets that are not known yet. */
-    public static Reply.Err unknown(ClusterMetadata view, TopicMetadata topic) {
+    public static RefusedException unknown(ClusterMetadata view, TopicMetadata topic) {
         String advice =
                 firstSealing(topic)
                         .filter(segment -> segment.isMissing(view))
@@ -106,8 +106,7 @@ public final class TopicOffsets {
                                                         segment)
                                                 .message())
                         .orElse("try again");
-        return new Reply.Err(
-                ErrorCode.NO_LEADER,
+        return Reason.RECOVERING.refusal(
                 "the offsets of %s are unknown while an earlier segment is sealing; %s"
                         .formatted(topic.name(), advice));
     }

@@ -12,12 +12,11 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -170,8 +169,7 @@ final class RecoveryRun {
 
     private CompletionStage<Outcome> sealAndPropose(List<SegmentRecovery.Answer> told) {
         if (!isSufficient(told)) {
-            throw new RefusedException(
-                    ErrorCode.NO_LEADER,
+            throw Reason.PEER_UNAVAILABLE.refusal(
                     "expected %d undamaged replicas among nodes %s to answer, found %s; start the missing nodes"
                             .formatted(
                                     segment.answersNeeded(),

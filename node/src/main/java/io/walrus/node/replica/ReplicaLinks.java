@@ -7,13 +7,13 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.Map;
@@ -145,9 +145,10 @@ final class ReplicaLinks {
                         result.completeExceptionally(new NoReplyException(node, ended.cause()));
                     } else if (ended.result() instanceof Reply.Err err) {
                         result.completeExceptionally(
-                                new RefusedException(
-                                        err.code(),
-                                        "node %d answered: %s".formatted(node, err.message())));
+                                new RefusedException(err)
+                                        .withMessage(
+                                                "node %d answered: %s"
+                                                        .formatted(node, err.message())));
                     } else {
                         result.complete(ended.result());
                     }
@@ -205,7 +206,7 @@ final class ReplicaLinks {
 
         NoReplyException(int node, Throwable cause) {
             super(
-                    ErrorCode.NO_LEADER,
+                    Reason.PEER_UNAVAILABLE,
                     "node %d did not answer: %s".formatted(node, cause.getMessage()));
         }
     }

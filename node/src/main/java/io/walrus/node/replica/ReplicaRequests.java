@@ -8,6 +8,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
@@ -275,8 +276,7 @@ public final class ReplicaRequests {
     private CompletionStage<Reply> producers(StoredSegment held) {
         OptionalLong count = known(held).map(SegmentMetadata::count).orElse(OptionalLong.empty());
         return count.isEmpty()
-                ? CompletableFuture.failedStage(
-                        new RefusedException(ErrorCode.NO_LEADER, held + " was removed"))
+                ? CompletableFuture.failedStage(Reason.CHANGED.refusal(held + " was removed"))
                 : store.replicas()
                         .producers()
                         .of(held, count.getAsLong())
@@ -315,8 +315,7 @@ public final class ReplicaRequests {
                                 isKnown.get()
                                         ? work.apply(held)
                                         : CompletableFuture.failedStage(
-                                                new RefusedException(
-                                                        ErrorCode.NO_LEADER,
+                                                Reason.STALE_VIEW.refusal(
                                                         "the request does not match %s, which is %s"
                                                                 .formatted(
                                                                         held,

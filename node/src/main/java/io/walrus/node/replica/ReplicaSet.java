@@ -5,7 +5,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.ReplicaFeed;
 import io.walrus.node.storage.ReplicaStore;
@@ -15,7 +15,6 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -140,8 +139,7 @@ final class ReplicaSet implements ReplicaFeed {
                                 answers.add();
                             } else if (!answers.isDone()) {
                                 answers.fail(
-                                        new RefusedException(
-                                                ErrorCode.NO_LEADER,
+                                        Reason.NOT_LEADER.refusal(
                                                 "this node no longer leads " + segment));
                             }
                         });

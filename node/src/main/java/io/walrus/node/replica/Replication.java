@@ -9,6 +9,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.Replicas;
@@ -294,8 +295,7 @@ public final class Replication implements Replicas {
         }
         if (isReplicated(topic.segment(segment))) {
             return CompletableFuture.failedStage(
-                    new RefusedException(
-                            ErrorCode.NO_LEADER,
+                    Reason.NOT_LEADER.refusal(
                             "node %d is not currently the leader of segment %d of %s; try again"
                                     .formatted(self.nodeId(), segment, topic)));
         }

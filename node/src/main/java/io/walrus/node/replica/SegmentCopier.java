@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.ReplicaStore;
@@ -389,7 +390,7 @@ final class SegmentCopier {
     }
 
     private static RefusedException notNow(String why) {
-        return new RefusedException(ErrorCode.NO_LEADER, why);
+        return Reason.PEER_UNAVAILABLE.refusal(why);
     }
 
     private CompletionStage<Long> paused(long next, long bytes, Pace pace) {

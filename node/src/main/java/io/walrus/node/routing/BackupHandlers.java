@@ -139,7 +139,7 @@ final class BackupHandlers {
                         .anyMatch(
                                 one -> one.state() == SegmentState.SEALING && !one.isLost(view))) {
             cursors.hurryRecovery(topic);
-            throw new RefusedException(TopicOffsets.unknown(view, topic));
+            throw TopicOffsets.unknown(view, topic);
         }
         return cursors.position(stored)
                 .exceptionallyCompose(

@@ -173,7 +173,7 @@ final class CommitHandlers {
             CommittedOffsets.partition(metadata.view(), (int) part - 1)
                     .ifPresentOrElse(
                             own -> onCoordinator(own, request, codec, here),
-                            () -> forwarder.answer(request, CommittedOffsets.unknownTopic()));
+                            () -> forwarder.refuse(request, CommittedOffsets.unknownTopic()));
         } else if (hasOffsetsTopic()) {
             askAll(topic, request, codec);
         } else {

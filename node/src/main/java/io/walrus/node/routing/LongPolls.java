@@ -16,6 +16,7 @@ import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.read.ReadErrors;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
@@ -248,8 +249,9 @@ final class LongPolls {
     }
 
     private static Reply unknown(String why) {
-        return new Reply.Err(
-                ErrorCode.NO_LEADER, "cannot determine whether there is a new entry: " + why);
+        return Reason.PEER_UNAVAILABLE
+                .refusal("cannot determine whether there is a new entry: " + why)
+                .reply();
     }
 
     /** Checks whether GET would return an entry now. It does not wait for a frozen cursor. */

@@ -1,6 +1,7 @@
 package io.walrus.node.routing;
 
 import io.walrus.metadata.GroupTopic;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.wait.Waiters;
 import io.walrus.node.wait.Waiters.Event;
@@ -305,9 +306,9 @@ final class LongTakes {
                 latest = err;
             } else if (err.code().mayHaveHappened()) {
                 latest =
-                        new Reply.Err(
-                                ErrorCode.NO_LEADER,
-                                "the group's coordinator is not responding; try again");
+                        Reason.PEER_UNAVAILABLE
+                                .refusal("the group's coordinator is not responding; try again")
+                                .reply();
             }
         }
     }

@@ -47,7 +47,7 @@ final class OffsetHandlers {
         }
         Optional<CursorPosition> found = TopicOffsets.placeOf(topic, wanted);
         if (found.isEmpty()) {
-            forwarder.answer(request, TopicOffsets.unknown(metadata.view(), topic));
+            forwarder.refuse(request, TopicOffsets.unknown(metadata.view(), topic));
             return;
         }
         CursorPosition place = found.get();
@@ -98,7 +98,7 @@ final class OffsetHandlers {
         } else if (topic.segment(place.segment()).isEmpty()) {
             forwarder.answerUnknownSegment(request, StoredSegment.of(topic, place.segment()));
         } else {
-            forwarder.answer(request, TopicOffsets.unknown(metadata.view(), topic));
+            forwarder.refuse(request, TopicOffsets.unknown(metadata.view(), topic));
         }
     }
 
@@ -106,7 +106,7 @@ final class OffsetHandlers {
         int last = topic.lastSegment().number();
         OptionalLong base = TopicOffsets.baseOf(topic, last);
         if (base.isEmpty()) {
-            forwarder.answer(request, TopicOffsets.unknown(metadata.view(), topic));
+            forwarder.refuse(request, TopicOffsets.unknown(metadata.view(), topic));
             return;
         }
         atEnd(

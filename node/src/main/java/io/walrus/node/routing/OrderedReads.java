@@ -1,8 +1,8 @@
 package io.walrus.node.routing;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.segment.Reason;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -89,9 +89,10 @@ final class OrderedReads {
     private void refuseRest(Reply.Err err) {
         Reply refusal =
                 err.code().mayHaveHappened()
-                        ? new Reply.Err(
-                                ErrorCode.NO_LEADER,
-                                "an earlier request on this connection was not answered, so this one took no entries; try again")
+                        ? Reason.PEER_UNAVAILABLE
+                                .refusal(
+                                        "an earlier request on this connection was not answered, so this one took no entries; try again")
+                                .reply()
                         : err;
         while (!asks.isEmpty()) {
             answerFirst(refusal);

@@ -11,6 +11,7 @@ import io.walrus.node.read.ReadBatch;
 import io.walrus.node.read.ReadErrors;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicReads;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.ReadResult.Stop;
 import io.walrus.node.storage.SegmentReads;
@@ -235,10 +236,11 @@ final class ReadHandlers {
     }
 
     private static Reply unsealed(Command.Find find) {
-        return new Reply.Err(
-                ErrorCode.NO_LEADER,
-                "segment %d is not sealed yet; if it is still open, resend the append to it, otherwise try again later"
-                        .formatted(find.segment()));
+        return Reason.RECOVERING
+                .refusal(
+                        "segment %d is not sealed yet; if it is still open, resend the append to it, otherwise try again later"
+                                .formatted(find.segment()))
+                .reply();
     }
 
     void placeAt(TopicMetadata topic, Command.PlaceAt place, RoutedRequest request) {

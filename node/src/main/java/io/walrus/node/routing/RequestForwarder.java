@@ -88,7 +88,7 @@ final class RequestForwarder {
         request.answer()
                 .accept(
                         request.isForwarded()
-                                ? new Reply.Err(ErrorCode.NO_LEADER, removed.message())
+                                ? Reason.STALE_VIEW.refusal(removed.message()).reply()
                                 : removed);
     }
 
@@ -107,15 +107,14 @@ final class RequestForwarder {
                                             .isPresent()) {
                                 request.answer().accept(noSegment(topic.get(), segment.number()));
                             } else {
-                                refuseOrWait(
+                                refuse(
                                         request,
                                         isUpToDate
-                                                ? new Reply.Err(
-                                                        ErrorCode.NO_LEADER,
+                                                ? Reason.STALE_VIEW.refusal(
                                                         "this node has just learned of "
                                                                 + segment
                                                                 + "; try again")
-                                                : Refusals.unreachable());
+                                                : Refusals.noQuorum());
                             }
                         });
     }
@@ -179,14 +178,10 @@ final class RequestForwarder {
 
     void answer(RoutedRequest request, Reply reply) {
         if (reply instanceof Reply.Err err) {
-            refuseOrWait(request, err);
+            refuse(request, new RefusedException(err));
         } else {
             request.answer().accept(reply);
         }
-    }
-
-    private void refuseOrWait(RoutedRequest request, Reply.Err err) {
-        refuse(request, new RefusedException(err));
     }
 
     /** Refuses a request, unless it is worth retrying and has time left. */

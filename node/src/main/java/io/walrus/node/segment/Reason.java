@@ -29,6 +29,9 @@ public enum Reason {
     /** A replica is still copying the segment, and is making progress. */
     COPYING(ErrorCode.NO_LEADER),
 
+    /** A change of membership cannot be completed yet, and resumes if it is requested again. */
+    UNFINISHED(ErrorCode.NO_LEADER),
+
     /** This node is starting or stopping. */
     NOT_SERVING(ErrorCode.NO_LEADER),
 

@@ -429,8 +429,7 @@ public final class Rollover {
      */
     private CompletionStage<Void> freeze(Leadership led) {
         if (toSeal(led).isEmpty()) {
-            throw new RefusedException(
-                    ErrorCode.NO_LEADER, "other nodes have taken over " + led.segment());
+            throw Reason.NOT_LEADER.refusal("other nodes have taken over " + led.segment());
         }
         frozen.put(led.segment(), led.epoch());
         return cursors.freeze(led.segment());

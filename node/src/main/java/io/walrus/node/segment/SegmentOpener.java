@@ -10,7 +10,6 @@ import io.walrus.node.storage.SegmentDemand;
 import io.walrus.node.storage.SegmentLimits;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
-import io.walrus.protocol.ErrorCode;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -91,8 +90,7 @@ public final class SegmentOpener implements SegmentDemand {
         if (rollover.needsOtherReplicas(known)) {
             // The move waits for the cursor, which may be waiting for this call.
             rollover.start(segment);
-            throw new RefusedException(
-                    ErrorCode.NO_LEADER, segment + " is moving to live nodes; try again");
+            throw Reason.RECOVERING.refusal(segment + " is moving to live nodes; try again");
         }
         return metadata.propose(new UseSegment(segment.id(), known.epoch()));
     }
@@ -103,8 +101,7 @@ public final class SegmentOpener implements SegmentDemand {
         }
         SegmentMetadata known = requireLed(segment);
         if (known.isUnused()) {
-            throw new RefusedException(
-                    ErrorCode.NO_LEADER,
+            throw Reason.RECOVERING.refusal(
                     "the cluster has not opened " + segment + " yet; try again");
         }
         if (segment.topic()
@@ -141,8 +138,7 @@ public final class SegmentOpener implements SegmentDemand {
         Optional<SegmentMetadata> known = led(segment);
         if (known.isEmpty()) {
             rollover.hurry(segment.topic().name());
-            throw new RefusedException(
-                    ErrorCode.NO_LEADER,
+            throw Reason.NOT_LEADER.refusal(
                     "node %d is not currently the leader of %s; try again"
                             .formatted(self.nodeId(), segment));
         }

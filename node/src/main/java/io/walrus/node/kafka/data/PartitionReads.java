@@ -10,7 +10,6 @@ import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -101,8 +100,7 @@ final class PartitionReads {
     private CompletionStage<Extent> extentOf(
             ClusterMetadata view, TopicMetadata partition, boolean needsCurrent) {
         if (TopicOffsets.firstSealing(partition).isPresent()) {
-            return CompletableFuture.failedStage(
-                    new RefusedException(TopicOffsets.unknown(view, partition)));
+            return CompletableFuture.failedStage(TopicOffsets.unknown(view, partition));
         }
         if (partition.lastSegment().leaderNode() != services.nodeId()) {
             return askLeader(partition, needsCurrent);
