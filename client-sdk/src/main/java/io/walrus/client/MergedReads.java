@@ -4,16 +4,14 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.json.JsonArray;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * Reads all partitions of a topic in turn, one batch from each, and adds the partitions that the
  * topic gains meanwhile.
  *
- * <p>A request that waits for entries occupies a connection, so only a few partitions wait at a
- * time. The others are polled at their end, at growing intervals, until they are idle. The idle
- * ones then share one WAITANY. Each partition retries its own failures, so that it does not hold up
- * the rest. This class is confined to the reader's context.
+ * <p>A request that waits for entries occupies a connection. Up to four partitions therefore wait
+ * on their own, and those of a larger topic in a {@link SharedWait}. A partition is polled only if
+ * it can do neither. Each partition retries its own failures, so that it does not hold up the rest.
+ * This class is confined to the reader's context.
  */
 final class MergedReads {
 
@@ -33,22 +31,21 @@ final class MergedReads {
 
     private static final int WAITS_MAX = LongPollConnections.IDLE_MAX;
 
-    /** A partition is idle after this many empty polls in a row. */
-    private static final int IDLE_POLLS = 8;
-
-    /** Partitions that become idle during a WAITANY are polled until it ends. */
+    /** A partition that has missed a WAITANY cannot join the others until it ends. */
     private static final int SHARED_WAIT_MILLIS = 5_000;
 
-    private static final long RECHECK_MILLIS =
-            TimeUnit.NANOSECONDS.toMillis(Incarnations.RECHECK_NANOS);
+    /** How long partitions wait on their own or are polled after a WAITANY has failed. */
+    private static final long RECHECK_MILLIS = 5_000;
 
     private static final class Turn {
         final PartitionReader reader;
+        final SharedWait shared;
         int emptyPolls;
         int retries;
         List<Entry> batch = List.of();
 
-        Turn(PartitionReader reader) {
+        Turn(PartitionReader reader, SharedWait shared) {
+            this.shared = shared;
             this.reader = reader;
         }
     }
@@ -64,11 +61,11 @@ final class MergedReads {
     private final Queue<Turn> due = new ArrayDeque<>();
     private final Queue<Turn> ready = new ArrayDeque<>();
 
-    /** The partitions of the WAITANY that is in flight or about to be sent. */
-    private final List<Turn> idle = new ArrayList<>();
+    /** By partition. */
+    private final List<Turn> turns = new ArrayList<>();
 
-    /** False while a WAITANY is in flight, and for a while after one has failed. */
-    private boolean acceptsIdle = true;
+    /** False for a while after a WAITANY has failed, or was not supported. */
+    private boolean sharesWaits = true;
 
     private @Nullable Promise<List<Entry>> pulling;
     private int reads;
@@ -94,7 +91,7 @@ final class MergedReads {
         this.isEndingAtEnd = options.isEndingAtEnd();
         this.partitions = partitions;
         this.openAdded = openAdded;
-        partitions.forEach(reader -> due.add(new Turn(reader)));
+        partitions.forEach(this::addTurn);
     }
 
     /** Returns the next batch of any partition. */
@@ -112,7 +109,19 @@ final class MergedReads {
     }
 
     void close() {
+        turns.forEach(turn -> turn.shared.close());
         context.owner().cancelTimer(growthTimer);
+    }
+
+    private void addTurn(PartitionReader reader) {
+        SharedWait shared =
+                turns.size() % RecordCommand.WaitAny.PLACES_MAX == 0
+                        ? new SharedWait(context, new SharedWaitOwner())
+                        : turns.get(turns.size() - 1).shared;
+        var turn = new Turn(reader, shared);
+        shared.expect(reader);
+        turns.add(turn);
+        due.add(turn);
     }
 
     private void advance() {
@@ -121,7 +130,11 @@ final class MergedReads {
         List<Entry> batch = served == null ? List.of() : served.batch;
         if (served != null) {
             served.batch = List.of();
-            due.add(served);
+            if (served.shared.isDue()) {
+                served.shared.join(served.reader);
+            } else {
+                due.add(served);
+            }
         }
         while (!due.isEmpty() && reads + ready.size() < BATCHES_MAX && !stream.isStopped()) {
             read(due.remove(), false);
@@ -134,6 +147,11 @@ final class MergedReads {
 
     private void read(Turn turn, boolean isWait) {
         count(isWait, 1);
+        if (isWait) {
+            turn.shared.excuse(turn.reader);
+        } else {
+            turn.shared.onRead(turn.reader);
+        }
         turn.reader
                 .read(isWait ? TopicReader.WAIT_MILLIS : 0)
                 // Queued, because a transport may reply before this method returns.
@@ -151,12 +169,16 @@ final class MergedReads {
             return;
         }
         if (answer.failed()) {
+            turn.shared.excuse(turn.reader);
             retryOrFail(turn, answer.cause());
-        } else if (turn.reader.isAtEnd()) {
-            turn.retries = 0;
+            advance();
+            return;
+        }
+        turn.retries = 0;
+        turn.shared.expect(turn.reader);
+        if (turn.reader.isAtEnd()) {
             onEnd(turn);
         } else {
-            turn.retries = 0;
             turn.emptyPolls = 0;
             turn.batch = answer.result();
             (turn.batch.isEmpty() ? due : ready).add(turn);
@@ -167,15 +189,10 @@ final class MergedReads {
     private void onEnd(Turn turn) {
         if (isEndingAtEnd) {
             finished++;
+        } else if (partitions.size() > WAITS_MAX && sharesWaits && turn.shared.isOpen()) {
+            turn.shared.join(turn.reader);
         } else if (waits < WAITS_MAX && turn.reader.canWait()) {
             read(turn, true);
-        } else if (turn.emptyPolls >= IDLE_POLLS
-                && acceptsIdle
-                && idle.size() < RecordCommand.WaitAny.PLACES_MAX) {
-            idle.add(turn);
-            if (idle.size() == 1) {
-                waitForIdleSoon();
-            }
         } else {
             // One millisecond for each partition keeps an idle reader below 1,000 polls a second.
             long millis = policy.pollMillis(turn.emptyPolls);
@@ -186,57 +203,25 @@ final class MergedReads {
         }
     }
 
-    /**
-     * Pauses as a poll would, so that other partitions join and a trickle of entries stays cheap.
-     */
-    private void waitForIdleSoon() {
-        Contexts.after(
-                context,
-                policy.pollMillis(Integer.SIZE),
-                () -> {
-                    if (!stream.isStopped()) {
-                        acceptsIdle = false;
-                        partitions
-                                .get(0)
-                                .waitForAny(
-                                        SHARED_WAIT_MILLIS,
-                                        idle.stream()
-                                                .map(turn -> turn.reader.awaitedPlace())
-                                                .toList())
-                                .map(
-                                        reply ->
-                                                reply instanceof Reply.Json json
-                                                        ? new JsonArray(json.text())
-                                                        : null)
-                                .onComplete(
-                                        found ->
-                                                Contexts.post(
-                                                        context,
-                                                        () -> onSharedWait(found.result())));
-                    }
-                });
-    }
+    private final class SharedWaitOwner implements SharedWait.Owner {
+        @Override
+        public Future<Reply> send(List<Buffer> places) {
+            return partitions.get(0).waitForAny(SHARED_WAIT_MILLIS, places);
+        }
 
-    /**
-     * @param found the partitions to read; null if the request has failed or is not supported
-     */
-    private void onSharedWait(@Nullable JsonArray found) {
-        for (Iterator<Turn> turns = idle.iterator(); turns.hasNext(); ) {
-            Turn turn = turns.next();
-            if (found == null || found.contains(turn.reader.index())) {
-                turns.remove();
-                due.add(turn);
+        @Override
+        public void read(List<PartitionReader> readers, boolean hasFailed) {
+            if (stream.isStopped()) {
+                close();
+                return;
             }
+            if (hasFailed && sharesWaits) {
+                sharesWaits = false;
+                Contexts.after(context, RECHECK_MILLIS, () -> sharesWaits = true);
+            }
+            readers.forEach(reader -> due.add(turns.get(reader.index())));
+            advance();
         }
-        if (found == null) {
-            Contexts.after(context, RECHECK_MILLIS, () -> acceptsIdle = true);
-        } else {
-            acceptsIdle = true;
-        }
-        if (!idle.isEmpty()) {
-            waitForIdleSoon();
-        }
-        advance();
     }
 
     private void retryOrFail(Turn turn, Throwable failure) {
@@ -297,7 +282,7 @@ final class MergedReads {
                             while (partitions.size() < count) {
                                 PartitionReader added = openAdded.apply(partitions.size());
                                 partitions.add(added);
-                                due.add(new Turn(added));
+                                addTurn(added);
                             }
                             return count;
                         });

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.CommandTransport;
@@ -17,8 +18,14 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordCommand.WaitAny;
 import io.walrus.protocol.Reply;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -77,51 +84,108 @@ class WaitAnyTest {
     @ValueSource(booleans = {true, false})
     void readerGetsTheEntriesOfIdlePartitions(boolean isSupported) {
         String topic = "wide-" + isSupported;
-        send(new RecordCommand.Partitions(topic, 12));
-        var waits = new CopyOnWriteArrayList<Future<Reply>>();
-        var partitions = new CopyOnWriteArrayList<Integer>();
-        var transport =
-                new CommandTransport() {
-                    @Override
-                    public Future<Reply> send(Command command) {
-                        return client.send(command);
-                    }
-
-                    @Override
-                    public Future<Reply> sendApart(PinnedCommand command) {
-                        boolean isShared = command.request() instanceof WaitAny;
-                        Future<Reply> reply =
-                                isShared && !isSupported
-                                        ? CommandTransport.super.sendApart(command)
-                                        : node.node().client().send(command);
-                        if (isShared) {
-                            waits.add(reply);
-                        }
-                        return reply;
-                    }
-
-                    @Override
-                    public Future<Void> close() {
-                        return Future.succeededFuture();
-                    }
-                };
-        Vertx vertx = Vertx.vertx();
-        try {
-            WalrusClient.over(vertx, transport)
-                    .reader(topic, new TopicReaderOptions().setPollMillisMax(10))
-                    .handler(entry -> partitions.add(entry.partition()));
-            await().until(() -> !waits.isEmpty());
+        try (var reader = new Reader(topic, 12, isSupported)) {
+            await().until(() -> !reader.waits.isEmpty());
 
             for (int partition = 0; partition < 12; partition++) {
                 send(new Command.Put(topic + "@" + partition, Buffer.buffer("x")));
             }
 
-            await().until(() -> partitions.size() == 12);
-            assertThat(partitions).doesNotHaveDuplicates();
-            assertThat(waits.stream().anyMatch(wait -> wait.result() instanceof Reply.Json))
+            await().until(() -> reader.partitions.size() == 12);
+            assertThat(reader.partitions).doesNotHaveDuplicates();
+            assertThat(reader.waits.stream().anyMatch(wait -> wait.result() instanceof Reply.Json))
                     .isEqualTo(isSupported);
-        } finally {
+        }
+    }
+
+    @Test
+    void readerPollsNoPartition() {
+        try (var reader = new Reader("idle", 150, true)) {
+            await().until(() -> reader.awaited.size() == 150);
+            int readsBefore = reader.reads.get();
+
+            for (int entries = 1; entries <= 20; entries++) {
+                send(new Command.Put("idle@" + (150 - 7 * entries), Buffer.buffer("x")));
+                int expected = entries;
+                await().pollDelay(Duration.ZERO)
+                        .pollInterval(Duration.ofMillis(5))
+                        .until(() -> reader.partitions.size() == expected);
+            }
+
+            assertThat(reader.reads.get() - readsBefore).isBetween(20, 3 * 20);
+        }
+    }
+
+    @Test
+    void partitionThatDoesNotRespondHoldsUpNoOther() {
+        try (var reader = new Reader("stuck", 12, true)) {
+            await().until(() -> reader.awaited.size() == 12);
+            reader.silent = "stuck@5";
+            send(new Command.Put("stuck@5", Buffer.buffer("x")));
+            await().until(reader.hasIgnoredARead::get);
+
+            send(new Command.Put("stuck@6", Buffer.buffer("x")));
+
+            await().until(() -> reader.partitions.contains(6));
+        }
+    }
+
+    /** Reads a new topic through a transport that records the requests. */
+    private final class Reader implements AutoCloseable {
+        final List<Future<Reply>> waits = new CopyOnWriteArrayList<>();
+        final List<Integer> partitions = new CopyOnWriteArrayList<>();
+        final Set<Integer> awaited = ConcurrentHashMap.newKeySet();
+        final AtomicInteger reads = new AtomicInteger();
+        final AtomicBoolean hasIgnoredARead = new AtomicBoolean();
+        volatile String silent = "";
+
+        private final Vertx vertx = Vertx.vertx();
+        private final boolean isSupported;
+
+        Reader(String topic, int count, boolean isSupported) {
+            this.isSupported = isSupported;
+            send(new RecordCommand.Partitions(topic, count));
+            WalrusClient.over(vertx, new Transport())
+                    .reader(topic, new TopicReaderOptions().setPollMillisMax(10))
+                    .handler(entry -> partitions.add(entry.partition()));
+        }
+
+        @Override
+        public void close() {
             NodeFixture.await(vertx.close());
+        }
+
+        private final class Transport implements CommandTransport {
+            @Override
+            public Future<Reply> send(Command command) {
+                if (command.verb().name().startsWith("READ")) {
+                    reads.incrementAndGet();
+                    if (((Command.OnTopic) command).topic().equals(silent)) {
+                        hasIgnoredARead.set(true);
+                        return Promise.<Reply>promise().future();
+                    }
+                }
+                return client.send(command);
+            }
+
+            @Override
+            public Future<Reply> sendApart(PinnedCommand command) {
+                if (!(command.request() instanceof WaitAny any)) {
+                    return node.node().client().send(command);
+                }
+                IntStream.range(0, any.entries().size()).map(any::partition).forEach(awaited::add);
+                Future<Reply> reply =
+                        isSupported
+                                ? node.node().client().send(command)
+                                : CommandTransport.super.sendApart(command);
+                waits.add(reply);
+                return reply;
+            }
+
+            @Override
+            public Future<Void> close() {
+                return Future.succeededFuture();
+            }
         }
     }
 }
