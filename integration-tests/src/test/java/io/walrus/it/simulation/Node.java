@@ -64,6 +64,7 @@ final class Node {
     private boolean diskHangs;
     private long requests;
     private final Map<Verb, Integer> peerRequests = new EnumMap<>(Verb.class);
+    private final Map<Verb, ErrorCode> peerRefusals = new EnumMap<>(Verb.class);
     private @Nullable DataPlaneWiring plane;
     private @Nullable NodeHealthCheck health;
 
@@ -220,6 +221,11 @@ final class Node {
         if (isPeer) {
             peerRequests.merge(command.verb(), 1, Integer::sum);
         }
+        ErrorCode refusal = isPeer ? peerRefusals.get(command.verb()) : null;
+        if (refusal != null) {
+            answer.accept(new Reply.Err(refusal, "the script refuses " + command.verb()));
+            return;
+        }
         long number = requests++;
         unanswered.put(number, new Unanswered(command, cluster.time.millis()));
         SessionlessRequests.dispatch(
@@ -259,6 +265,15 @@ final class Node {
                     .anyMatch(one -> one.toString().startsWith("ERR INTERNAL"));
         }
         return reply instanceof Reply.Err err && err.code() == ErrorCode.INTERNAL;
+    }
+
+    /** Answers the requests of other nodes that have this verb with an error. */
+    void refusePeers(Verb verb, ErrorCode code) {
+        peerRefusals.put(verb, code);
+    }
+
+    void servePeers(Verb verb) {
+        peerRefusals.remove(verb);
     }
 
     /** How many requests with these verbs other nodes have sent to this run. */

@@ -4,6 +4,7 @@ import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.LossCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.List;
@@ -37,6 +38,7 @@ public final class SessionlessRequests {
                     answer);
         } else if (command instanceof Command.OnTopic onTopic
                 && !(command instanceof Command.Register)
+                && !(command instanceof RecordCommand.WaitAny)
                 && !(command instanceof LossCommand)
                 && !(command.unpinned() instanceof BackupCommand)) {
             node.router().ask(onTopic, isPeer, () -> true, answer);

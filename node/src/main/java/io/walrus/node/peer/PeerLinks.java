@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 
@@ -102,16 +103,13 @@ public final class PeerLinks {
 
     /** A refused connection fails at once each time, so only time-outs open the circuit. */
     private Future<Reply> withinBriefTime(Future<Reply> answer, CircuitBreaker breaker) {
-        Promise<Reply> first = Promise.promise();
-        Runnable cancel =
-                scheduler.scheduleTimeout(
-                        requestTimeoutMillis / BRIEF_WAITS_PER_REQUEST,
-                        () -> {
-                            breaker.late();
-                            first.tryFail("timed out waiting for a reply");
-                        });
-        answer.onComplete(ended -> cancel.run()).onComplete(first::tryComplete, first::tryFail);
-        return first.future();
+        return scheduler.within(
+                requestTimeoutMillis / BRIEF_WAITS_PER_REQUEST,
+                answer,
+                () -> {
+                    breaker.late();
+                    return new TimeoutException("timed out waiting for a reply");
+                });
     }
 
     /** Asks a node for its METRICS; always completes. */
@@ -124,7 +122,7 @@ public final class PeerLinks {
         return pool.forRequests(node, "").send(command).otherwise(PeerLinks::failed);
     }
 
-    /** Sends a WAIT on a connection of its own; completes with true if there is an entry. */
+    /** Sends a WAIT to an older node, on a connection of its own; true if there is an entry. */
     public Future<Boolean> waitAt(NodeMetadata node, Command.Wait wait) {
         return pool.waitAt(node, wait);
     }

@@ -49,7 +49,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A place is checked when the request arrives, when {@link Waiters} wakes it, and at the
  * time-out. Another node is asked with a WAIT of no duration, so that it blocks no other replies
- * there, and is then {@linkplain Watches watched}.
+ * there. It is then {@linkplain Watches watched}, and not asked again before the watch ends or the
+ * time is up.
  *
  * <p>Only the holder of the lease knows that nothing has arrived. If it cannot be asked at the
  * time-out, the request waits for a leader like any other, and then fails with {@code NO_LEADER}.
@@ -286,10 +287,9 @@ final class LongPolls {
         private final List<Found> found = new ArrayList<>();
         private BooleanSupplier isOver = () -> false;
         private int settled;
+        private int unchecked;
 
-        /**
-         * Null until each place has had its first check, so that the reply names all ready ones.
-         */
+        /** Null until all places have been started. */
         private @Nullable Runnable whenEnded;
 
         LongPoll(
@@ -313,10 +313,11 @@ final class LongPolls {
         }
 
         void start(Runnable ended) {
+            unchecked = places.size();
             for (Place place : places) {
                 waiter.on(Event.ENTRIES, place.wait.topic(), place::check);
                 place.check();
-                if (place.wait.isAtSharedCursor() && hasFound()) {
+                if (isDone()) {
                     break;
                 }
             }
@@ -328,14 +329,9 @@ final class LongPolls {
             setTimer();
         }
 
-        private synchronized boolean hasFound() {
-            return !found.isEmpty();
-        }
-
         private void setTimer() {
             long next = clock.nanoTime() + CURSOR_CHECK_NANOS;
-            boolean isAtCursor = places.get(0).wait.isAtSharedCursor();
-            waiter.at(isAtCursor && next - deadlineNanos < 0 ? next : deadlineNanos);
+            waiter.at(isAtCursors() && next - deadlineNanos < 0 ? next : deadlineNanos);
         }
 
         private void wake() {
@@ -355,14 +351,27 @@ final class LongPolls {
             return !request.isConnected().getAsBoolean() || isOver.getAsBoolean();
         }
 
-        private void settle(int partition, Reply reply) {
+        private void note(Place place, Reply reply) {
             synchronized (this) {
-                settled++;
-                if (!(reply instanceof Reply.Empty)) {
-                    found.add(new Found(partition, reply));
+                unchecked -= place.isChecked ? 0 : 1;
+                place.isChecked = true;
+                settled += place.isSettled ? 1 : 0;
+                if (place.isSettled && !(reply instanceof Reply.Empty)) {
+                    found.add(new Found(place.index, reply));
                 }
             }
             answerIfDone();
+        }
+
+        /**
+         * A WAITANY awaits all first checks, or a busy partition here would hide those elsewhere.
+         */
+        private synchronized boolean isDone() {
+            return found.isEmpty() ? settled == places.size() : unchecked == 0 || isAtCursors();
+        }
+
+        private boolean isAtCursors() {
+            return places.get(0).wait.isAtSharedCursor();
         }
 
         private void answerIfDone() {
@@ -371,7 +380,7 @@ final class LongPolls {
             List<Found> ready;
             synchronized (this) {
                 ended = whenEnded;
-                if (ended == null || (found.isEmpty() && settled < places.size() && !isAbandoned)) {
+                if (ended == null || !(isAbandoned || isDone())) {
                     return;
                 }
                 ready = List.copyOf(found);
@@ -392,6 +401,10 @@ final class LongPolls {
         private final Consumer<Reply> outcome;
         private final SerialTask checks = new SerialTask(this::checkNow);
         private boolean isSettled;
+        private boolean isChecked;
+
+        /** Whether the current check began after the time-out, so that its EMPTY is final. */
+        private boolean isLast;
 
         /** Whether the result of the latest check can change without a signal. */
         private volatile boolean hasNoSignal;
@@ -414,6 +427,7 @@ final class LongPolls {
 
         private CompletionStage<?> checkNow() {
             hasNoSignal = false;
+            isLast = clock.nanoTime() - poll.deadlineNanos >= 0;
             return isSettled || poll.waiter.isCancelled()
                     ? CompletableFuture.completedStage(null)
                     : look().exceptionally(Refusals::of).thenAccept(this::onResult);
@@ -421,15 +435,17 @@ final class LongPolls {
 
         private void onResult(Reply reply) {
             boolean isUnknown = reply instanceof Reply.Err err && err.code() == ErrorCode.NO_LEADER;
-            long deadline = isUnknown ? poll.leaderDeadlineNanos : poll.deadlineNanos;
-            if (clock.nanoTime() - deadline >= 0 || !(isUnknown || reply instanceof Reply.Empty)) {
-                isSettled = true;
+            isSettled =
+                    isUnknown
+                            ? clock.nanoTime() - poll.leaderDeadlineNanos >= 0
+                            : isLast || !(reply instanceof Reply.Empty);
+            if (isSettled) {
                 outcome.accept(reply);
-                poll.settle(index, reply);
             } else if (isUnknown) {
                 hasNoSignal = true;
                 poll.waiter.retrySoon();
             }
+            poll.note(this, reply);
         }
 
         /** OK if there is an entry, EMPTY if there is none yet, NO_LEADER if that is unknown. */
@@ -500,12 +516,14 @@ final class LongPolls {
             if (poll.request.isForwarded() || node.isEmpty()) {
                 return done(unknown("node " + nodeId + " leads the topic"));
             }
+            if (!isLast && watches.isWatching(nodeId, wait.topic(), segment, offset)) {
+                return done(Reply.empty());
+            }
             var once = new Command.Wait(wait.topic(), segment, offset, 0);
             return peers.askBriefly(node.get(), new PinnedCommand(partition.id(), 0, once))
                     .map(
                             reply -> {
-                                if (reply instanceof Reply.Empty
-                                        && clock.nanoTime() - poll.deadlineNanos < 0) {
+                                if (reply instanceof Reply.Empty && !isLast) {
                                     watches.watch(nodeId, wait.topic(), segment, offset);
                                 }
                                 return reply instanceof Reply.Err err

@@ -1,9 +1,12 @@
 package io.walrus.node.task;
 
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /** The clocks and timers of one node. Thread-safe. */
 public interface Scheduler {
@@ -26,6 +29,16 @@ public interface Scheduler {
         var pending = new AtomicReference<>(Optional.of(work));
         schedule(delayMillis, () -> pending.getAndSet(Optional.empty()).ifPresent(Runnable::run));
         return () -> pending.set(Optional.empty());
+    }
+
+    /**
+     * Returns the outcome of a future, or the failure that {@code late} creates at the time-out.
+     */
+    default <T> Future<T> within(long millisMax, Future<T> outcome, Supplier<Throwable> late) {
+        Promise<T> first = Promise.promise();
+        Runnable cancel = scheduleTimeout(millisMax, () -> first.tryFail(late.get()));
+        outcome.andThen(ended -> cancel.run()).onComplete(first::tryComplete, first::tryFail);
+        return first.future();
     }
 
     /** Completes after a delay, or at once if that is 0. */

@@ -105,6 +105,11 @@ public final class Watches {
         link(node).watch(new Item(false, partition, segment, offset));
     }
 
+    /** Whether an entry at that place has not been signalled yet, and will be. */
+    public boolean isWatching(int node, String partition, int segment, long offset) {
+        return link(node).covers(new Target(partition, segment), offset);
+    }
+
     /**
      * Signals {@link Event#WORK} once, no later than when a group has an entry to hand out.
      *
@@ -165,17 +170,19 @@ public final class Watches {
         }
 
         /** A restart changes the metadata, which wakes the waiters to start their watches again. */
+        synchronized boolean covers(Target target, long offset) {
+            Optional<NodeMetadata> now = metadata.view().node(nodeId);
+            if (!now.equals(boot)) {
+                boot = now;
+                started.clear();
+            }
+            Started watch = started.get(target);
+            return watch != null && watch.offset() <= offset && !hasExpired(watch.sinceNanos());
+        }
+
         void watch(Item item) {
             synchronized (this) {
-                Optional<NodeMetadata> now = metadata.view().node(nodeId);
-                if (!now.equals(boot)) {
-                    boot = now;
-                    started.clear();
-                }
-                Started earlier = started.get(Target.of(item));
-                if (earlier != null
-                        && earlier.offset() <= item.offset()
-                        && !hasExpired(earlier.sinceNanos())) {
+                if (covers(Target.of(item), item.offset())) {
                     return;
                 }
                 started.put(Target.of(item), new Started(item.offset(), scheduler.nanoTime()));

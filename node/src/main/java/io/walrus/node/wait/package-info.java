@@ -2,7 +2,8 @@
  * The one way in which a request waits.
  *
  * <p>A request registers with {@link io.walrus.node.wait.Waiters} for any number of partitions, and
- * checks for itself what it waits for whenever it is woken.
+ * checks for itself what it waits for whenever it is woken. {@link io.walrus.node.wait.Watches}
+ * brings the signals of other nodes.
  *
  * <p>This package is internal and can change in any release.
  */

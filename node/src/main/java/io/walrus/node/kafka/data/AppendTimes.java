@@ -6,10 +6,10 @@ import io.walrus.node.append.AppendResult;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.read.FirstAppendTime;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Retry;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Finds the time at which a batch was appended, by reading its first record. Unlike the reply to an
@@ -22,19 +22,7 @@ final class AppendTimes {
     private static final long PATIENCE_MILLIS = 2_000;
     private static final long RETRY_MILLIS = 20;
 
-    private final CompletableFuture<Long> time = new CompletableFuture<>();
-    private final KafkaServices services;
-    private final StoredTopic topic;
-    private final CursorPosition place;
-    private final long startNanos;
-    private final FirstAppendTime first = new FirstAppendTime();
-
-    private AppendTimes(KafkaServices services, StoredTopic topic, CursorPosition place) {
-        this.services = services;
-        this.topic = topic;
-        this.place = place;
-        this.startNanos = services.scheduler().nanoTime();
-    }
+    private AppendTimes() {}
 
     /**
      * Completes with this node's time if the record cannot be read. An error would make the
@@ -43,33 +31,26 @@ final class AppendTimes {
     static CompletionStage<Long> of(
             KafkaServices services, StoredTopic topic, AppendResult.Stored stored) {
         var place = new CursorPosition(stored.segment().number(), stored.firstOffset());
-        var search = new AppendTimes(services, topic, place);
-        search.read();
-        return search.time;
+        var first = new FirstAppendTime();
+        return Retry.every(services.scheduler(), RETRY_MILLIS)
+                .until(() -> read(services, topic, place, first), isOver -> isOver, PATIENCE_MILLIS)
+                .thenApply(
+                        isOver ->
+                                first.millis().orElseGet(services.scheduler()::currentTimeMillis));
     }
 
-    private void read() {
+    /** Completes with false if it is worth trying again, for example because the view is behind. */
+    private static CompletionStage<Boolean> read(
+            KafkaServices services,
+            StoredTopic topic,
+            CursorPosition place,
+            FirstAppendTime first) {
         Optional<TopicMetadata> known = topic.knownIn(services.metadata().view());
         if (known.isEmpty() || place.compareTo(known.get().beginning()) < 0) {
-            time.complete(services.scheduler().currentTimeMillis());
-            return;
+            return CompletableFuture.completedStage(true);
         }
-
-        var unused =
-                CompletableFuture.completedStage(known.get())
-                        .thenCompose(
-                                partition -> services.plane().reads().read(partition, place, first))
-                        .whenComplete((done, failure) -> completeOrRetry());
-    }
-
-    private void completeOrRetry() {
-        long waitedNanos = services.scheduler().nanoTime() - startNanos;
-        if (first.millis().isPresent()) {
-            time.complete(first.millis().getAsLong());
-        } else if (TimeUnit.NANOSECONDS.toMillis(waitedNanos) < PATIENCE_MILLIS) {
-            services.scheduler().schedule(RETRY_MILLIS, this::read);
-        } else {
-            time.complete(services.scheduler().currentTimeMillis());
-        }
+        return CompletableFuture.completedStage(known.get())
+                .thenCompose(partition -> services.plane().reads().read(partition, place, first))
+                .handle((done, failure) -> first.millis().isPresent());
     }
 }

@@ -180,10 +180,13 @@ final class Fetch {
         endRound(all, this::replyOrWait);
     }
 
-    /** Reads nothing if the round must be repeated with the memory for a larger record. */
+    /**
+     * Reads nothing if the round must be repeated with the memory for a larger record, or if the
+     * partition's leader has signalled no entry since an earlier round.
+     */
     private CompletionStage<Void> readPartition(
             PartitionFetch fetch, PartitionFetch.Round round, int bytesMax) {
-        if (oversizedBytes > roundBytes) {
+        if (oversizedBytes > roundBytes || (isRegistered && isWatched(fetch))) {
             return CompletableFuture.completedStage(null);
         }
         int bytesBefore = fetch.bytes();
@@ -299,6 +302,19 @@ final class Fetch {
                     .watches()
                     .watch(last.leaderNode(), partition.name(), last.number(), topicOffset - base);
         }
+    }
+
+    private boolean isWatched(PartitionFetch fetch) {
+        TopicMetadata partition = fetch.partitionIn(services.metadata().view()).orElse(null);
+        if (partition == null) {
+            return false;
+        }
+        SegmentMetadata last = partition.lastSegment();
+        long offset = fetch.nextOffset() - last.baseOffset().orElse(Long.MAX_VALUE);
+        return offset >= 0
+                && services.plane()
+                        .watches()
+                        .isWatching(last.leaderNode(), partition.name(), last.number(), offset);
     }
 
     private void wake() {

@@ -1,7 +1,6 @@
 package io.walrus.node.kafka.data;
 
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
@@ -140,25 +139,15 @@ final class PartitionReads {
     }
 
     private <T> Future<T> briefly(Supplier<Future<T>> wait, String asked) {
-        Promise<T> first = Promise.promise();
-        Runnable giveUp =
+        Supplier<Throwable> giveUp =
                 () -> {
                     hasTimedOut = true;
-                    first.tryFail(
-                            Reason.PEER_UNAVAILABLE.refusal(asked + " did not answer in time"));
+                    return Reason.PEER_UNAVAILABLE.refusal(asked + " did not answer in time");
                 };
-        if (hasTimedOut) {
-            giveUp.run();
-        } else {
-            Runnable cancel =
-                    services.scheduler()
-                            .scheduleTimeout(
-                                    services.options().rpcTimeoutMillis() / WAITS_PER_RPC, giveUp);
-            wait.get()
-                    .andThen(ended -> cancel.run())
-                    .onComplete(first::tryComplete, first::tryFail);
-        }
-        return first.future();
+        long millisMax = services.options().rpcTimeoutMillis() / WAITS_PER_RPC;
+        return hasTimedOut
+                ? Future.failedFuture(giveUp.get())
+                : services.scheduler().within(millisMax, wait.get(), giveUp);
     }
 
     private TopicMetadata latest(StoredTopic topic) {
