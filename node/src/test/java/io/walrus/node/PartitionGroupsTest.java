@@ -108,6 +108,23 @@ final class PartitionGroupsTest {
     }
 
     @Test
+    void excessCountsAGroupWhicheverNodeIsAsked() {
+        ok("REGISTER kept");
+        ok("GROUPSET kept g 1 0 0 kept.dead");
+        // Each rollover moves the leader, so the coordinator's node gets to forward the request.
+        for (int segment = 1; segment <= 3; segment++) {
+            ok("PUT kept entry");
+            for (int node = 1; node <= 3; node++) {
+                try (RawClient asked = nodes.connect(node)) {
+                    assertThat(asked.ask("EXCESS kept entries=1,unread"))
+                            .startsWith("{\"segments\":0");
+                }
+            }
+            ok("ROLL kept");
+        }
+    }
+
+    @Test
     void addedPartitionInheritsTheGroupFromItsFirstEntry() {
         ok("REGISTER grows");
         ok("PUT grows skipped");

@@ -75,7 +75,12 @@ public final class PeerLinks {
     /** Sends a request that the other node answers itself or refuses; always completes. */
     public Future<Reply> ask(NodeMetadata node, Command.OnTopic command) {
         forwardedQuestions.increment();
-        return send(pool.forRequests(node, command.topic()), command).otherwise(PeerLinks::failed);
+        // For EXCESS, the leader asks the coordinators, and each of them asks the leader in turn.
+        PeerTransport.Connection connection =
+                command.verb() == Verb.EXCESS
+                        ? pool.forNestedRequests(node, command.topic())
+                        : pool.forRequests(node, command.topic());
+        return send(connection, command).otherwise(PeerLinks::failed);
     }
 
     /**

@@ -36,6 +36,8 @@ final class PeerPool implements PeerTransport {
 
     private static final int SLOW_LINES = 2_000;
 
+    private static final int NESTED_LINE = 3_000;
+
     private final Vertx vertx;
     private final SelfClosed selfClosed;
     private final PeerOptions options;
@@ -67,6 +69,13 @@ final class PeerPool implements PeerTransport {
     @Override
     public Connection forRequests(NodeMetadata node, String topic) {
         return client(Peer.of(node), topic)::send;
+    }
+
+    @Override
+    public Connection forNestedRequests(NodeMetadata node, String topic) {
+        return clients.computeIfAbsent(
+                        new Line(Peer.of(node), Optional.empty(), NESTED_LINE), this::connect)
+                ::send;
     }
 
     @Override

@@ -24,6 +24,14 @@ public interface PeerTransport {
     Connection forRequests(NodeMetadata node, String topic);
 
     /**
+     * For a request whose answer makes this node send further ones. Replies keep their order, so on
+     * one connection those would wait for the first request, and it for them.
+     */
+    default Connection forNestedRequests(NodeMetadata node, String topic) {
+        return forRequests(node, topic);
+    }
+
+    /**
      * For requests between replicas.
      *
      * @param isUrgent whether acks wait for them; those do not queue behind copies
