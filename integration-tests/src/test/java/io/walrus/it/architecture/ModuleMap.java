@@ -88,7 +88,7 @@ final class ModuleMap {
             node.group              : node.task node.cursor node.append node.segment node.storage metadata client protocol node.coordinator node.read
             node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
             node.topic              : metadata node.replica node.segment node.storage node.task node.upgrade protocol
-            node.plane              : client metadata node.append node.commit node.cursor node.group node.segment node.storage node.topic protocol node.read
+            node.plane              : client metadata node.append node.commit node.cursor node.group node.segment node.storage node.topic protocol node.read node.task
             node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade node.coordinator client node.plane node.topic node.read
             node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client node.membership node.plane node.segment
             node.commit             : metadata node.segment protocol node.upgrade node.coordinator node.storage node.read

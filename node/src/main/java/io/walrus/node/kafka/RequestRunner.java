@@ -3,8 +3,8 @@ package io.walrus.node.kafka;
 import io.walrus.node.kafka.api.ClientLibrary;
 import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaReply;
+import io.walrus.node.kafka.api.KafkaReplyMemory;
 import io.walrus.node.kafka.api.KafkaRequest;
-import io.walrus.node.kafka.api.ReplyMemory;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
@@ -218,7 +218,7 @@ final class RequestRunner {
                     eventLoop,
                     client.connected(),
                     frame.memory(),
-                    new ReplyMemory(frame.memory(), replyBudget),
+                    new KafkaReplyMemory(frame.memory(), replyBudget),
                     holdsBack);
         } catch (BoundedReader.ShortOfMemory shortage) {
             throw shortage;

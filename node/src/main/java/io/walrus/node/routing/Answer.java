@@ -31,6 +31,13 @@ public interface Answer extends Consumer<Reply> {
                 value -> complete(codec, value), failure -> refuse(Refusals.from(failure)));
     }
 
+    /**
+     * Releases any memory for the reply of a request that has to wait, and returns what to retry.
+     */
+    default RoutedRequest release(RoutedRequest request) {
+        return request;
+    }
+
     static Answer of(Consumer<Reply> replies) {
         return replies instanceof Answer answer ? answer : replies::accept;
     }

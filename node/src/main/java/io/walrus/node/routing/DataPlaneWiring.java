@@ -12,6 +12,7 @@ import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.plane.ReaderPositions;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicReads;

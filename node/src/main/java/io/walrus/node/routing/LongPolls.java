@@ -15,6 +15,7 @@ import io.walrus.node.cursor.SharedCursor;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.read.ReadErrors;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;

@@ -113,17 +113,6 @@ public final class ReplyMemory {
                 });
     }
 
-    /**
-     * Releases what was reserved for a request that has to wait, and returns it as it was before.
-     */
-    static RoutedRequest release(RoutedRequest request) {
-        if (request.answer() instanceof Attempt attempt) {
-            attempt.reservation.close();
-            return attempt.original;
-        }
-        return request;
-    }
-
     private static long bytesForFullReplies(MemoryBudget budget) {
         return budget.limitBytes() / 2 - budget.usedBytes();
     }
@@ -224,6 +213,12 @@ public final class ReplyMemory {
                 reservation.close();
                 throw thrown;
             }
+        }
+
+        @Override
+        public RoutedRequest release(RoutedRequest request) {
+            reservation.close();
+            return original;
         }
 
         @Override

@@ -150,7 +150,7 @@ final class RequestForwarder {
         if (reply instanceof Reply.Err err
                 && err.code() == ErrorCode.NO_TOPIC
                 && hasTime(request)) {
-            retryLater(ReplyMemory.release(request));
+            retryLater(request.answer().release(request));
         } else {
             answer(request, reply);
         }
@@ -188,7 +188,7 @@ final class RequestForwarder {
     void refuse(RoutedRequest request, Throwable failure) {
         RefusedException refusal = Refusals.from(failure);
         if (request.isRetriedAfter(refusal.reply()) && hasTime(request)) {
-            RoutedRequest unreserved = ReplyMemory.release(request);
+            RoutedRequest unreserved = request.answer().release(request);
             retryLater(refusal.code().mayHaveHappened() ? unreserved.perhapsDone() : unreserved);
         } else {
             request.answer().refuse(refusal);

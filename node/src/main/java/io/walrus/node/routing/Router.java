@@ -6,6 +6,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.append.AppendRouter;
+import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;

@@ -13,7 +13,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
  */
 public record KafkaApi(ApiKeys key, int versionMin, int versionMax, Kind kind, Handler handler) {
 
-    /** How {@link ReplyMemory} keeps the replies of an API within the budget. */
+    /** How {@link KafkaReplyMemory} keeps the replies of an API within the budget. */
     public enum Kind {
         /** The handler reserves what it reads; the rest of a reply is as small as its request. */
         SELF_LIMITING,

@@ -32,7 +32,7 @@ public record KafkaRequest(
         Executor eventLoop,
         BooleanSupplier connected,
         Reservation memory,
-        ReplyMemory replyMemory,
+        KafkaReplyMemory replyMemory,
         Consumer<Boolean> holdsBack) {
 
     /** Returns the fields of the request, for example {@code data(FetchRequestData.class)}. */

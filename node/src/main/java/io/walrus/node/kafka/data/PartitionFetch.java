@@ -5,7 +5,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaTopics;
-import io.walrus.node.routing.FailingRequests;
+import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;

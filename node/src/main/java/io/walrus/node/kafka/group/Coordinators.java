@@ -5,7 +5,7 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.commit.StoredOffsets;
 import io.walrus.node.kafka.api.KafkaTopics;
-import io.walrus.node.routing.FailingRequests;
+import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.OutOfMemory;

@@ -2,11 +2,11 @@ package io.walrus.node.kafka.group;
 
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.commit.OneCoordinator;
+import io.walrus.node.kafka.api.KafkaReplyMemory;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaTopics;
-import io.walrus.node.kafka.api.ReplyMemory;
-import io.walrus.node.routing.FailingRequests;
+import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
@@ -138,7 +138,7 @@ final class OneBroker implements AutoCloseable {
                                 Runnable::run,
                                 () -> true,
                                 memory,
-                                new ReplyMemory(memory, replies),
+                                new KafkaReplyMemory(memory, replies),
                                 holdsBack -> {}))
                 .handle(
                         (reply, failure) ->

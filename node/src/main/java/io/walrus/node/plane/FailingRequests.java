@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.plane;
 
 import io.vertx.core.Future;
 import io.walrus.node.append.AppendListener;
@@ -54,7 +54,7 @@ public final class FailingRequests {
     }
 
     /** Returns a listener that records each result of an append, and passes it on. */
-    AppendListener watch(String topic, AppendListener listener) {
+    public AppendListener watch(String topic, AppendListener listener) {
         long startNanos = clockNanos.getAsLong();
         return (count, result) -> {
             if (result instanceof AppendResult.Failed failure) {
@@ -67,7 +67,7 @@ public final class FailingRequests {
     }
 
     /** Likewise for any other request. The time that a long poll may wait does not count. */
-    Consumer<Reply> watch(Command.OnTopic command, Consumer<Reply> answer) {
+    public Consumer<Reply> watch(Command.OnTopic command, Consumer<Reply> answer) {
         long dueNanos =
                 clockNanos.getAsLong() + TimeUnit.MILLISECONDS.toNanos(command.waitMillis());
         return reply -> {
@@ -81,7 +81,7 @@ public final class FailingRequests {
     }
 
     /** Likewise for a typed call, which must just have started. */
-    <T> Future<T> watch(Command.OnTopic command, Future<T> call) {
+    public <T> Future<T> watch(Command.OnTopic command, Future<T> call) {
         Consumer<Reply> outcome = watch(command, reply -> {});
         return call.andThen(
                 ended -> outcome.accept(ended.failed() ? Refusals.of(ended.cause()) : Reply.ok()));

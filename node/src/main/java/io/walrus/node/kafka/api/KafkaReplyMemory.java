@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * does not fit waits before it is encoded. The reply to a query is dropped meanwhile, and built
  * again. Thread-safe: the lock guards the counts, and is not held while memory is released.
  */
-public final class ReplyMemory {
+public final class KafkaReplyMemory {
 
     /** A reply of this size never waits. A connection has only one such reply in progress. */
     private static final int SMALL_BYTES_MAX = 4 << 10;
@@ -32,7 +32,7 @@ public final class ReplyMemory {
     /**
      * @param request owns the memory, which is released with it
      */
-    public ReplyMemory(Reservation request, MemoryBudget budget) {
+    public KafkaReplyMemory(Reservation request, MemoryBudget budget) {
         this.request = request;
         this.budget = budget;
     }

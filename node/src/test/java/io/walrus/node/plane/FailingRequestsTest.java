@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.plane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
