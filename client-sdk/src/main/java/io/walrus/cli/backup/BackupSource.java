@@ -3,6 +3,8 @@ package io.walrus.cli.backup;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupManifest.Part;
 import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -34,13 +36,21 @@ final class BackupSource {
     /** Returns as many entries as one reply holds, up to the limit. */
     Optional<List<Buffer>> readSome(Part part, int segment, long offset, long countMax) {
         var dump = new BackupCommand.Dump(wireName(part), segment, offset, READ_BYTES);
-        return calls.ask(new PinnedCommand(part.id(), 0, dump), REMOVED)
-                                instanceof Reply.Batch batch
-                        && !batch.entries().isEmpty()
-                ? Optional.of(
-                        batch.entries()
-                                .subList(0, (int) Math.min(countMax, batch.entries().size())))
-                : Optional.empty();
+        if (!(calls.ask(new PinnedCommand(part.id(), 0, dump), REMOVED)
+                        instanceof Reply.Batch batch)
+                || batch.entries().isEmpty()) {
+            return Optional.empty();
+        }
+        // A block stores no offsets, so a restore would renumber the entries after a hole.
+        long first = batch.nextOffset() - batch.entries().size();
+        if (batch.nextSegment() != segment || first != offset) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "expected the entries of %s from %d:%d, but the node sent them from %d:%d, so no snapshot was made; run the backup with the nodes' version of walrus"
+                            .formatted(part.name(), segment, offset, batch.nextSegment(), first));
+        }
+        return Optional.of(
+                batch.entries().subList(0, (int) Math.min(countMax, batch.entries().size())));
     }
 
     /** Returns exactly this many entries, encoded as a block. */

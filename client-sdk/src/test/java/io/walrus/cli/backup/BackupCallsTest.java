@@ -1,17 +1,39 @@
 package io.walrus.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.CliAtServer;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** The connection of a backup. */
 final class BackupCallsTest extends CliAtServer {
+
+    @Test
+    void entriesAfterAHoleAreNotRenumbered() {
+        useServer(
+                request -> new Reply.Batch(1, 5, List.of(Buffer.buffer("3"), Buffer.buffer("4"))));
+        var part = new BackupManifest.Part(JsonObject.of("name", "t", "id", 1L), new TreeMap<>());
+        try (var first =
+                        new ServerConnection(
+                                new WalrusClientOptions().setAddresses(server.address()));
+                var calls = new BackupCalls(first, first.frameLimit())) {
+            var source = new BackupSource(calls);
+
+            assertThat(source.readSome(part, 1, 3, 1)).contains(List.of(Buffer.buffer("3")));
+            assertThatThrownBy(() -> source.readSome(part, 1, 2, 3))
+                    .hasMessageContaining("of t from 1:2, but the node sent them from 1:3");
+        }
+    }
 
     @Test
     void connectionThatIsLostBetweenRequestsIsAnInterruption() {
