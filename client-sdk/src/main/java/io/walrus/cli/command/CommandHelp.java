@@ -16,6 +16,9 @@ public final class CommandHelp extends Help {
     /** Accepted everywhere as another name of {@code --output}, which is the documented one. */
     private static final String UNDOCUMENTED = "--format";
 
+    /** Completed like any option, but described only in the help of {@code walrus} itself. */
+    private static final String OLDER_FORM = "--key";
+
     public CommandHelp(CommandSpec command, ColorScheme colours) {
         super(command, colours);
     }
@@ -37,7 +40,7 @@ public final class CommandHelp extends Help {
                         .flatMap(mixin -> mixin.options().stream())
                         .toList();
         own.removeAll(server);
-        own.removeIf(OptionSpec::hidden);
+        own.removeIf(option -> option.longestName().equals(OLDER_FORM));
         own.replaceAll(CommandHelp::documented);
         return optionListExcludingGroups(own)
                 + (server.isEmpty()

@@ -32,7 +32,7 @@ public final class RecordOptions {
     private @Nullable String recordKey;
 
     /** The older form of a key, which the help of {@code walrus} itself describes. */
-    @Option(names = "--key", paramLabel = "KEY", hidden = true)
+    @Option(names = "--key", paramLabel = "KEY")
     private @Nullable String envelopeKey;
 
     @Option(
