@@ -67,16 +67,10 @@ public final class ClientRequests {
         } else if (sent instanceof PinnedCommand pinned
                 && metadata.view().mayAppearLater(pinned.topicId())) {
             // The client knows a later topic of that name, which may have other partitions.
-            var unused =
-                    metadata.catchUp()
-                            .thenAccept(
-                                    isUpToDate -> {
-                                        if (isUpToDate) {
-                                            askTopic(sent, isConnected, answer);
-                                        } else {
-                                            answer.accept(Refusals.unreachable());
-                                        }
-                                    });
+            Refusals.caughtUp(metadata)
+                    .onComplete(
+                            current -> askTopic(sent, isConnected, answer),
+                            failure -> answer.accept(Refusals.of(failure)));
         } else {
             router.whenKnown(
                     name, Answer.of(answer)::refuse, () -> askTopic(sent, isConnected, answer));
@@ -155,19 +149,12 @@ public final class ClientRequests {
         } else if (name.length() <= TopicName.LENGTH_MAX) {
             accepted.run();
         } else {
-            var unused =
-                    Upgrades.require(metadata, FeatureLevel.RECORDS)
-                            .thenAccept(
-                                    outcome -> {
-                                        if (outcome.isApplied()) {
-                                            accepted.run();
-                                        } else {
-                                            answer.accept(
-                                                    Refusals.ofNewFeature(
-                                                            outcome,
-                                                            "it is safe to repeat the request"));
-                                        }
-                                    });
+            Refusals.appliedNewFeature(
+                            Upgrades.require(metadata, FeatureLevel.RECORDS),
+                            "it is safe to repeat the request")
+                    .onComplete(
+                            raised -> accepted.run(),
+                            failure -> answer.accept(Refusals.of(failure)));
         }
     }
 

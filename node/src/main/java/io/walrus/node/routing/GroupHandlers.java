@@ -25,8 +25,6 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -133,39 +131,20 @@ final class GroupHandlers {
             CursorPosition place,
             GroupCommand.Move move,
             RoutedRequest request) {
-        metadata.catchUp()
-                .thenCompose(
-                        isUpToDate ->
-                                isUpToDate
-                                        ? bounds.strictRefusal(
-                                                StoredTopic.of(topic)
-                                                        .knownIn(metadata.view())
-                                                        .orElse(topic),
-                                                place)
-                                        : CompletableFuture.completedStage(
-                                                Optional.of(Refusals.unreachable())))
-                .thenCompose(
+        Refusals.caughtUp(metadata)
+                .map(current -> StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic))
+                .compose(known -> Future.fromCompletionStage(bounds.strictRefusal(known, place)))
+                .compose(
                         refusal ->
-                                refusal.isPresent()
-                                        ? CompletableFuture.completedStage(refusal)
-                                        : allowMoves())
-                .exceptionally(failure -> Optional.of(Refusals.of(failure)))
-                .thenAccept(
-                        refusal ->
-                                refusal.ifPresentOrElse(
-                                        error -> forwarder.answer(request, error),
-                                        () -> ask(topic, move, request)));
+                                refusal.isPresent() ? Refusals.failed(refusal.get()) : allowMoves())
+                .onComplete(
+                        allowed -> ask(topic, move, request),
+                        failure -> forwarder.refuse(request, failure));
     }
 
-    private CompletionStage<Optional<Reply.Err>> allowMoves() {
-        return Upgrades.require(metadata, FeatureLevel.OPERATIONS)
-                .thenApply(
-                        outcome ->
-                                outcome.isApplied()
-                                        ? Optional.empty()
-                                        : Optional.of(
-                                                Refusals.ofNewFeature(
-                                                        outcome, "the group was not moved")));
+    private Future<Void> allowMoves() {
+        return Refusals.appliedNewFeature(
+                Upgrades.require(metadata, FeatureLevel.OPERATIONS), "the group was not moved");
     }
 
     /** Creates the group's own topic first. */

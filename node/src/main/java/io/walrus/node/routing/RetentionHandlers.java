@@ -1,6 +1,7 @@
 package io.walrus.node.routing;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
@@ -19,7 +20,6 @@ import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 
 /** Sets how much of a topic is kept, trims it, and reports what a rule would remove. */
@@ -57,40 +57,49 @@ final class RetentionHandlers {
 
     /** Runs on the leader, which knows where the partition ends and frees the space afterwards. */
     void trim(TopicMetadata topic, RecordCommand.Trim trim, RoutedRequest request) {
-        var locate = new RecordCommand.Locate(topic.name(), trim.topicOffset());
         forwarder.toLeader(
                 request,
                 topic,
                 () ->
-                        offsets.locate(
-                                topic,
-                                locate,
-                                request.with(
-                                        locate, found -> trimAt(topic, trim, found, request))));
+                        forwarder.complete(
+                                request,
+                                ReplyCodecs.DONE,
+                                locate(topic, trim.topicOffset(), request)
+                                        .transform(
+                                                found ->
+                                                        found.succeeded()
+                                                                ? trimAt(
+                                                                        topic,
+                                                                        new TrimPoint(
+                                                                                trim.topicOffset(),
+                                                                                found.result()))
+                                                                : unlessTrimmed(found.cause()))));
     }
 
-    private void trimAt(
-            TopicMetadata topic, RecordCommand.Trim trim, Reply found, RoutedRequest request) {
-        if (!(found instanceof Reply.Place place)) {
-            boolean isTrimmed = found instanceof Reply.Err err && err.code() == ErrorCode.GONE;
-            forwarder.answer(request, isTrimmed ? Reply.ok() : found);
-            return;
-        }
-        var start =
-                new TrimPoint(
-                        trim.topicOffset(), new CursorPosition(place.segment(), place.offset()));
-        Upgrades.propose(metadata, new PartitionCommand.Trim(topic.name(), topic.id(), start))
-                .thenAccept(
-                        outcome -> {
-                            if (outcome.isApplied()) {
-                                monitor.freeTrimmed(StoredTopic.of(topic));
-                            }
-                            forwarder.answer(
-                                    request,
-                                    outcome.isApplied()
-                                            ? Reply.ok()
-                                            : Refusals.ofNewFeature(
-                                                    outcome, "it is safe to repeat the request"));
+    private Future<CursorPosition> locate(
+            TopicMetadata topic, long topicOffset, RoutedRequest request) {
+        var locate = new RecordCommand.Locate(topic.name(), topicOffset);
+        Promise<CursorPosition> place = Promise.promise();
+        offsets.locate(topic, locate, request.with(locate, Answer.to(place, ReplyCodecs.PLACE)));
+        return place.future();
+    }
+
+    private static Future<Void> unlessTrimmed(Throwable failure) {
+        return Refusals.from(failure).code() == ErrorCode.GONE
+                ? Future.succeededFuture()
+                : Future.failedFuture(failure);
+    }
+
+    private Future<Void> trimAt(TopicMetadata topic, TrimPoint start) {
+        return Refusals.appliedNewFeature(
+                        Upgrades.propose(
+                                metadata,
+                                new PartitionCommand.Trim(topic.name(), topic.id(), start)),
+                        "it is safe to repeat the request")
+                .map(
+                        trimmed -> {
+                            monitor.freeTrimmed(StoredTopic.of(topic));
+                            return null;
                         });
     }
 

@@ -104,6 +104,17 @@ public final class Refusals {
                                         : failed(of(outcome, ifUnknown)));
     }
 
+    /** Likewise, as by {@link #ofNewFeature}. */
+    public static Future<Void> appliedNewFeature(
+            CompletionStage<Outcome> proposal, String ifUnknown) {
+        return Future.fromCompletionStage(proposal)
+                .compose(
+                        outcome ->
+                                outcome.isApplied()
+                                        ? Future.succeededFuture()
+                                        : failed(ofNewFeature(outcome, ifUnknown)));
+    }
+
     /** Returns a future that has failed with an error. */
     public static <T> Future<T> failed(Reply.Err error) {
         return Future.failedFuture(new RefusedException(error));

@@ -92,15 +92,9 @@ final class ClusterCalls {
     CompletionStage<Void> propose(MetadataCommand command) {
         return call(
                 plane ->
-                        Future.fromCompletionStage(Upgrades.propose(services.metadata(), command))
-                                .compose(
-                                        outcome ->
-                                                outcome.isApplied()
-                                                        ? Future.succeededFuture()
-                                                        : Refusals.failed(
-                                                                Refusals.ofNewFeature(
-                                                                        outcome,
-                                                                        "it is safe to repeat the request"))));
+                        Refusals.appliedNewFeature(
+                                Upgrades.propose(services.metadata(), command),
+                                "it is safe to repeat the request"));
     }
 
     private <T> CompletionStage<T> call(
