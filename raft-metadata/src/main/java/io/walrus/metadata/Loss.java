@@ -3,6 +3,18 @@ package io.walrus.metadata;
 /**
  * What an operator has accepted to lose of a segment. Anything but {@link #NONE} requires {@link
  * FeatureLevel#RECOVERY}.
+ *
+ * <ul>
+ *   <li>Sealed: It becomes readable again, even if you gave it up. Readers that have passed it do
+ *       not go back.
+ *   <li>Not sealed, and is still missing: The original store seals it with all its entries. A copy
+ *       of that store cannot.
+ *   <li>Given up as empty: It stays empty for all readers, and its entries get no topic offsets.
+ *       The node keeps them until retention removes the segment. If it led the segment and has the
+ *       same store, {@code walrus fetch TOPIC SEGMENT OFFSET} reads them.
+ *   <li>Sealed with the entries of other replicas: The node deletes the additional entries. Copy
+ *       its directory first if you need them.
+ * </ul>
  */
 public enum Loss {
     /** Nothing was given up. Readers stop at the segment if it is missing. */

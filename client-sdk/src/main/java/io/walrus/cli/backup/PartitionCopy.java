@@ -20,6 +20,9 @@ import java.util.stream.Stream;
  *
  * <p>The last blocks of a segment are proof of the ones before them. A segment only grows, and the
  * digest covers the append times, so two histories that have diverged do not agree again.
+ *
+ * <p>Before it reuses the blocks of a segment, a node confirms the SHA-256 of the last four, about
+ * 2 MiB. If one differs, or with {@code --repair}, the run compares every block.
  */
 final class PartitionCopy {
 

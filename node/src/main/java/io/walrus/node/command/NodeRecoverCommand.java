@@ -20,7 +20,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code walrus node recover}: turns the directory of a stopped node into a cluster of one. */
+/**
+ * {@code walrus node recover}: turns the directory of a stopped node into a cluster of one.
+ *
+ * <p>The command refuses a directory that is in use. It leaves {@code log/} unchanged and moves the
+ * old metadata to {@code metadata/set-aside/N}. If it crashes, either nothing has changed or the
+ * next start completes the recovery.
+ */
 @Command(
         name = "recover",
         description = {

@@ -33,6 +33,10 @@ import java.util.stream.Collectors;
  * <p>Any thread may call. Appends to one topic keep the order of the calls. A call completes by the
  * time-out at the latest; its reply is then {@code ERR UNKNOWN} if the request may have been
  * carried out, and {@code ERR NO_LEADER} if not.
+ *
+ * <p>A node keeps a resolved name for one second, whatever the DNS record allows. If a name leads
+ * to the wrong node, the connection is closed before it carries a request, and the name is resolved
+ * again.
  */
 public final class PeerLinks {
 

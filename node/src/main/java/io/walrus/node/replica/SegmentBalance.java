@@ -26,6 +26,8 @@ import java.util.function.Predicate;
  * and no move takes one away.
  *
  * <p>It does no I/O, and is not thread-safe: {@link #assume} changes the sums that it decides by.
+ *
+ * <p>It prefers a replica that shares its zone with another, and then the one on the fullest node.
  */
 final class SegmentBalance {
     /** Nodes whose fills differ by less than this fraction count as even. */

@@ -25,6 +25,8 @@ import java.util.function.Supplier;
 /**
  * Collects what retention and rebalancing need to know about every node: its clock and its disk.
  * Other nodes report both in their reply to METRICS. Any thread; nothing blocks.
+ *
+ * <p>The sizes can be 20 seconds old, or a minute more in an idle cluster with over 1,000 topics.
  */
 public final class NodeSurvey {
 

@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Removes the segments whose entries all lie before their partition's start offset, whatever its
  * retention rule and its readers. Any thread may call; nothing blocks.
+ *
+ * <p>Disk space is freed by whole segments, within seconds after all entries of a segment are
+ * trimmed. An open segment is rolled over first. The trimmed entries of a segment that also has
+ * later entries stay on disk until that segment is removed.
  */
 final class TrimmedSegments {
 

@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>The disk hangs., After 5 seconds in which the log waits and no sync completes, and up to 10
  *       seconds later on a node without appends.: When the disk answers.
  * </ul>
+ *
+ * <p>Consumers keep working on a full disk, because 4 MiB are reserved for their cursors. Another
+ * 256 KiB are reserved for metadata. If that reserve runs out, the node logs a warning, gives up
+ * its lease and catches up later. To start, a node needs room for a few small files.
  */
 public final class DiskWatch {
 

@@ -15,6 +15,12 @@ import java.util.function.BooleanSupplier;
  * <p>Entries are dated with the later of this node's time and the median of all nodes, and expire
  * by the earlier one. A minority of wrong clocks can therefore delay retention, but cannot make it
  * delete young entries.
+ *
+ * <p>Each node dates entries by the latest plausible time, and expires them by the earliest. The
+ * plausible times are its own clock, the median of the cluster's clocks and, for ten minutes after
+ * its clock has jumped, the time without the jump. Entries that were dated in the future keep that
+ * date. Their age counts from the next correctly dated segment, or from when the topic's leader
+ * first saw them.
  */
 public final class ClusterClock {
 
