@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Reads on from a place: by {@code READR} or {@code READ}, and on servers without either entry by
- * entry, asking the topic's state at the end of a segment whether it is sealed there. One context.
+ * Reads on from a place: in batches, and on servers that cannot do that entry by entry, asking the
+ * topic's state at the end of a segment whether it is sealed there. One context.
  */
 final class BatchSource {
 
@@ -48,14 +48,14 @@ final class BatchSource {
     }
 
     /** What is there from that place on; an unmoved place says that nothing is. */
-    Future<EntryBatch> readFrom(Place place) {
+    Future<FoundEntries> readFrom(Place place) {
         if (!serverReadsBatches) {
             return fetchFrom(place);
         }
         return orElse(
                 asksForTimes
-                        ? client.readRecords(topic, place, bytesMax).compose(this::withTimes)
-                        : client.readRecords(topic, place, bytesMax),
+                        ? client.readFrom(topic, place, bytesMax).compose(this::withTimes)
+                        : client.readFrom(topic, place, bytesMax),
                 () -> {
                     serverReadsBatches = false;
                     return fetchFrom(place);
@@ -63,9 +63,10 @@ final class BatchSource {
     }
 
     /** A server without records reports the append times only in a request of their own. */
-    private Future<EntryBatch> withTimes(EntryBatch batch) {
+    private Future<FoundEntries> withTimes(FoundEntries found) {
+        EntryBatch batch = found.batch();
         if (batch.entries().isEmpty() || batch.entries().get(0).stored().appendedMillis() >= 0) {
-            return Future.succeededFuture(batch);
+            return Future.succeededFuture(found);
         }
         Place first = batch.entries().get(0).place();
         var read = new Command.ReadTimed(topic, first.segment(), first.offset(), bytesMax);
@@ -83,12 +84,12 @@ final class BatchSource {
                                 }
                                 asksForTimes = false;
                             }
-                            return batch;
+                            return found;
                         });
     }
 
     /** Keeps the entries that both replies have. Such a server has no holes. */
-    private static EntryBatch withTimes(EntryBatch batch, List<Buffer> timed) {
+    private static FoundEntries withTimes(EntryBatch batch, List<Buffer> timed) {
         var entries = new ArrayList<Entry>();
         for (Entry entry :
                 batch.entries().subList(0, Math.min(batch.entries().size(), timed.size()))) {
@@ -107,7 +108,7 @@ final class BatchSource {
                             stored));
         }
         Entry last = entries.get(entries.size() - 1);
-        return new EntryBatch(entries, new Place(last.segment(), last.nextOffset()));
+        return FoundEntries.of(entries, new Place(last.segment(), last.nextOffset()));
     }
 
     /**
@@ -167,7 +168,7 @@ final class BatchSource {
     }
 
     /** As {@link #readFrom}, once there may be more at that place or the time is up. */
-    Future<EntryBatch> waitAndReadFrom(Place place, int timeoutMillis) {
+    Future<FoundEntries> waitAndReadFrom(Place place, int timeoutMillis) {
         return orElse(
                 serverReadsBatches
                         ? client.waitAndRead(topic, place, bytesMax, timeoutMillis)
@@ -188,14 +189,14 @@ final class BatchSource {
                                 : Future.failedFuture(failure));
     }
 
-    private Future<EntryBatch> fetchFrom(Place place) {
+    private Future<FoundEntries> fetchFrom(Place place) {
         return client.fetch(topic, place.segment(), place.offset())
                 .compose(
                         found ->
                                 found.map(
                                                 entry ->
                                                         Future.succeededFuture(
-                                                                new EntryBatch(
+                                                                FoundEntries.of(
                                                                         List.of(entry),
                                                                         new Place(
                                                                                 place.segment(),
@@ -204,8 +205,9 @@ final class BatchSource {
                                         .orElseGet(() -> afterTheLast(place)));
     }
 
-    private Future<EntryBatch> afterTheLast(Place place) {
-        return client.state(topic).map(state -> new EntryBatch(List.of(), nextPlace(state, place)));
+    private Future<FoundEntries> afterTheLast(Place place) {
+        return client.state(topic)
+                .map(state -> FoundEntries.of(List.of(), nextPlace(state, place)));
     }
 
     private static Place nextPlace(JsonObject state, Place place) {

@@ -77,7 +77,7 @@ public interface CommandTransport {
 
     /**
      * Sends a WAIT and a READ like {@link #sendApart(Command.Wait, Command.Read)}, but both
-     * identify their topic by id. The second request may also be a READR.
+     * identify their topic by id. The second request may also be a READR or a READX.
      */
     default Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
         return sendApart(wait)

@@ -72,7 +72,7 @@ final class PartitionReader {
         return (waitMillis > 0 && canWait()
                         ? source.waitAndReadFrom(from, waitMillis)
                         : source.readFrom(from))
-                .compose(batch -> reportMissed(from, batch))
+                .compose(found -> reportMissed(from, found))
                 .map(
                         batch -> {
                             next = batch.next();
@@ -83,21 +83,25 @@ final class PartitionReader {
     }
 
     /** If the batch starts after the requested place, entries in between may have been removed. */
-    private Future<EntryBatch> reportMissed(Place from, EntryBatch batch) {
+    private Future<EntryBatch> reportMissed(Place from, FoundEntries found) {
+        EntryBatch batch = found.batch();
         Place first = batch.entries().isEmpty() ? batch.next() : batch.entries().get(0).place();
         boolean isBeginning = from.equals(Place.FIRST) && cursor == null;
         if (missedHandler.get() == null || isBeginning || first.equals(from)) {
             return Future.succeededFuture(batch);
         }
-        return source.missedBetween(from, first)
-                .map(
-                        missed -> {
-                            Handler<Long> current = missedHandler.get();
-                            if (missed > 0 && current != null) {
-                                current.handle(missed);
-                            }
-                            return batch;
-                        });
+        Future<Long> counted =
+                found.missed().isPresent()
+                        ? Future.succeededFuture(found.missed().getAsLong())
+                        : source.missedBetween(from, first);
+        return counted.map(
+                missed -> {
+                    Handler<Long> current = missedHandler.get();
+                    if (missed > 0 && current != null) {
+                        current.handle(missed);
+                    }
+                    return batch;
+                });
     }
 
     /** Stops using the plain name, because the topic has several partitions. */

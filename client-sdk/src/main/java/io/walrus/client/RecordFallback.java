@@ -6,8 +6,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Asks for records, and for payloads instead if the node is of a release without records. This
- * class is thread-safe.
+ * Asks for records with one verb, and with an older one if the node does not know it. This class is
+ * thread-safe.
  */
 final class RecordFallback {
 
@@ -15,26 +15,32 @@ final class RecordFallback {
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LongSupplier nanoClock;
-    private volatile long payloadsUntilNanos;
+    private final long recheckNanos;
+    private volatile long olderUntilNanos;
 
+    /** Falls back to payloads. */
     RecordFallback(LongSupplier nanoClock) {
-        this.nanoClock = nanoClock;
-        this.payloadsUntilNanos = nanoClock.getAsLong();
+        this(nanoClock, RECHECK_NANOS);
     }
 
-    <T> Future<T> send(Supplier<Future<T>> forRecords, Supplier<Future<T>> forPayloads) {
-        if (payloadsUntilNanos - nanoClock.getAsLong() > 0) {
-            return forPayloads.get();
+    RecordFallback(LongSupplier nanoClock, long recheckNanos) {
+        this.recheckNanos = recheckNanos;
+        this.nanoClock = nanoClock;
+        this.olderUntilNanos = nanoClock.getAsLong();
+    }
+
+    <T> Future<T> send(Supplier<Future<T>> newer, Supplier<Future<T>> older) {
+        if (olderUntilNanos - nanoClock.getAsLong() > 0) {
+            return older.get();
         }
-        return forRecords
-                .get()
+        return newer.get()
                 .recover(
                         failure -> {
                             if (!UnsupportedVerb.isCauseOf(failure)) {
                                 return Future.failedFuture(failure);
                             }
-                            payloadsUntilNanos = nanoClock.getAsLong() + RECHECK_NANOS;
-                            return forPayloads.get();
+                            olderUntilNanos = nanoClock.getAsLong() + recheckNanos;
+                            return older.get();
                         });
     }
 }

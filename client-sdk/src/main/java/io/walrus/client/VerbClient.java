@@ -13,14 +13,13 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,7 +34,9 @@ final class VerbClient implements WalrusClient {
     private final Vertx vertx;
     private final CommandTransport transport;
     private final Incarnations incarnations = new Incarnations(System::nanoTime);
-    private final RecordFallback fallback = new RecordFallback(System::nanoTime);
+    private final RecordFallback toPayloads = new RecordFallback(System::nanoTime);
+    private final RecordFallback toConsecutive =
+            new RecordFallback(System::nanoTime, Incarnations.RECHECK_NANOS);
 
     /** Asks partition 0, because the state of a whole topic grows with its partitions. */
     private final PartitionCounts counts =
@@ -190,7 +191,8 @@ final class VerbClient implements WalrusClient {
                         return Optional.of(
                                 new Entry(
                                         segment,
-                                        offset,
+                                        // The node starts after a hole.
+                                        Math.max(offset, fetched.nextOffset() - 1),
                                         fetched.nextOffset(),
                                         fetched.payload(),
                                         Partition.of(topic).index(),
@@ -287,42 +289,65 @@ final class VerbClient implements WalrusClient {
     @Override
     public Future<EntryBatch> read(String topic, Place from, int bytesMax) {
         var read = new Command.Read(topic, from.segment(), from.offset(), bytesMax);
-        return call(read, reply -> batchFrom(read, from, reply));
+        return call(read, reply -> found(read, from, reply).batch());
     }
 
     @Override
     public Future<EntryBatch> readRecords(String topic, Place from, int bytesMax) {
-        var read = new RecordCommand.Read(topic, from.segment(), from.offset(), bytesMax);
-        return fallback.send(
-                () -> call(read, reply -> batchFrom(read, from, reply)),
-                () -> read(topic, from, bytesMax));
+        return readFrom(topic, from, bytesMax).map(FoundEntries::batch);
     }
 
-    /** As {@link #waitFor} and then {@link #readRecords}, in one round trip if possible. */
-    Future<EntryBatch> waitAndRead(String topic, Place from, int bytesMax, int timeoutMillis) {
+    Future<FoundEntries> readFrom(String topic, Place from, int bytesMax) {
+        return readWithBestVerb(topic, from, bytesMax, transport::send);
+    }
+
+    /** As {@link #waitFor} and then {@link #readFrom}, in one round trip if possible. */
+    Future<FoundEntries> waitAndRead(String topic, Place from, int bytesMax, int timeoutMillis) {
         var wait = new Command.Wait(topic, from.segment(), from.offset(), timeoutMillis);
-        var records = new RecordCommand.Read(topic, from.segment(), from.offset(), bytesMax);
-        var payloads = new Command.Read(topic, from.segment(), from.offset(), bytesMax);
         // The ids are filled in by the reader's transport.
-        return fallback.send(
-                () ->
-                        read(
-                                transport.sendApart(
-                                        Incarnation.ANY.pin(wait), Incarnation.ANY.pin(records)),
-                                records,
-                                reply -> batchFrom(records, from, reply)),
-                () ->
-                        read(
-                                transport.sendApart(wait, payloads),
-                                payloads,
-                                reply -> batchFrom(payloads, from, reply)));
+        return readWithBestVerb(
+                topic,
+                from,
+                bytesMax,
+                read ->
+                        read instanceof Command.Read payloads
+                                ? transport.sendApart(wait, payloads)
+                                : transport.sendApart(
+                                        Incarnation.ANY.pin(wait), Incarnation.ANY.pin(read)));
     }
 
-    private static EntryBatch batchFrom(Command.OnTopic read, Place from, Reply reply) {
-        if (reply instanceof Reply.Batch batch) {
-            return batch(read, batch);
+    private Future<FoundEntries> readWithBestVerb(
+            String topic, Place from, int bytesMax, Function<Command.OnTopic, Future<Reply>> send) {
+        Function<Command.OnTopic, Future<FoundEntries>> ask =
+                read -> read(send.apply(read), read, reply -> found(read, from, reply));
+        int segment = from.segment();
+        long offset = from.offset();
+        var placed = new PlacedRead(topic, segment, offset, bytesMax);
+        return toConsecutive.send(
+                () -> ask.apply(placed),
+                () ->
+                        toPayloads.send(
+                                () ->
+                                        ask.apply(
+                                                new RecordCommand.Read(
+                                                        topic, segment, offset, bytesMax)),
+                                () ->
+                                        ask.apply(
+                                                new Command.Read(
+                                                        topic, segment, offset, bytesMax))));
+    }
+
+    private static FoundEntries found(Command.OnTopic read, Place from, Reply reply) {
+        if (!(reply instanceof Reply.Batch batch)) {
+            return reply instanceof Reply.Empty
+                    ? FoundEntries.of(List.of(), from)
+                    : unexpected(reply);
         }
-        return reply instanceof Reply.Empty ? new EntryBatch(List.of(), from) : unexpected(reply);
+        try {
+            return FoundEntries.decode(read, batch);
+        } catch (IllegalArgumentException malformed) {
+            throw new UnexpectedReply("the reply is malformed: " + malformed.getMessage());
+        }
     }
 
     @Override
@@ -515,38 +540,6 @@ final class VerbClient implements WalrusClient {
                                 malformed);
                     }
                 });
-    }
-
-    /** The entries are the ones right before the next place, wherever the asked one was. */
-    private static EntryBatch batch(Command.OnTopic read, Reply.Batch batch) {
-        int segment = batch.nextSegment();
-        long offset = batch.nextOffset() - batch.entries().size();
-        if (offset < 0) {
-            return unexpected(batch);
-        }
-        List<Entry> entries = new ArrayList<>(batch.entries().size());
-        int partition = Partition.of(read.topic()).index();
-        boolean hasRecords = read instanceof RecordCommand.Read;
-        for (Buffer entry : batch.entries()) {
-            StoredRecord stored = hasRecords ? decode(entry) : Entry.plain(entry);
-            entries.add(
-                    new Entry(
-                            segment,
-                            offset,
-                            ++offset,
-                            stored.record().payload(),
-                            partition,
-                            stored));
-        }
-        return new EntryBatch(entries, new Place(segment, batch.nextOffset()));
-    }
-
-    private static StoredRecord decode(Buffer entry) {
-        try {
-            return Entry.decode(entry);
-        } catch (IllegalArgumentException malformed) {
-            throw new UnexpectedReply("the reply is malformed: " + malformed.getMessage());
-        }
     }
 
     private static Place place(Reply reply) {

@@ -1,10 +1,16 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * READX, which reads like {@link RecordCommand.Read}, but returns each record with its offset in
  * the segment. Its reply can therefore cross holes, which are offsets without an entry.
+ *
+ * <p>As in GETM, the first entry of the reply is a big-endian i64: the number of entries that were
+ * removed or given up between the requested place and the records. Holes do not count. Each further
+ * entry has this layout:
  *
  * <pre>
  * 0                       8
@@ -19,6 +25,33 @@ public record PlacedRead(String topic, int segment, long offset, int maxBytes)
         Range.segment(segment);
         Range.offset(offset);
         Range.bytes(maxBytes);
+    }
+
+    /** Returns a reply with records in the layout above. */
+    public static Reply.Batch reply(
+            int nextSegment, long nextOffset, long missed, List<Buffer> records) {
+        var entries = new ArrayList<Buffer>(1 + records.size());
+        entries.add(Buffer.buffer(Long.BYTES).appendLong(missed));
+        entries.addAll(records);
+        return new Reply.Batch(nextSegment, nextOffset, entries);
+    }
+
+    /**
+     * Returns the number of missed entries that a reply reports.
+     *
+     * @throws IllegalArgumentException if the reply does not start with that number
+     */
+    public static long missedIn(Reply.Batch reply) {
+        if (reply.entries().isEmpty() || reply.entries().get(0).length() != Long.BYTES) {
+            throw new IllegalArgumentException(
+                    "a reply to READX must start with an entry of 8 bytes");
+        }
+        return reply.entries().get(0).getLong(0);
+    }
+
+    /** Returns the entries of a reply that follow the number of missed ones. */
+    public static List<Buffer> recordsIn(Reply.Batch reply) {
+        return reply.entries().subList(Math.min(1, reply.entries().size()), reply.entries().size());
     }
 
     /**

@@ -4,7 +4,6 @@ import io.vertx.core.Vertx;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.scripted.ScriptedLog;
@@ -43,7 +42,7 @@ public abstract class CliAtServer {
         useServer(
                 request ->
                         request instanceof Command command
-                                        && (command.unpinned() instanceof RecordCommand
+                                        && (command.unpinned() instanceof Command.OnRecords
                                                 || command.unpinned()
                                                         instanceof GroupCommand.TakeRecords)
                                 ? new Reply.Err(

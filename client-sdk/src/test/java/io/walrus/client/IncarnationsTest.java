@@ -69,6 +69,7 @@ class IncarnationsTest {
                         "TAKE",
                         "ACK",
                         "STATE",
+                        "READX",
                         "READR",
                         "READ");
     }
@@ -81,7 +82,15 @@ class IncarnationsTest {
 
         assertThat(server.received)
                 .containsExactly(
-                        "STATE", "4 0 READR", "STATE", "4 0 READR", "READR", "4 0 READ", "READ");
+                        "STATE",
+                        "4 0 READX",
+                        "STATE",
+                        "4 0 READX",
+                        "READX",
+                        "4 0 READR",
+                        "READR",
+                        "4 0 READ",
+                        "READ");
     }
 
     @Test
@@ -169,7 +178,8 @@ class IncarnationsTest {
                                         List.of(
                                                 new Receipt(1, 0, 1)
                                                         .with(Entry.plain(PAYLOAD).encode()))));
-                case READR -> Future.succeededFuture(knowsPrefix ? Reply.empty() : NO_COMMAND);
+                case READX, READR ->
+                        Future.succeededFuture(knowsPrefix ? Reply.empty() : NO_COMMAND);
                 case ACK -> ackReply;
                 default -> Future.succeededFuture(Reply.empty());
             };

@@ -8,6 +8,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import io.walrus.scripted.ScriptedServer;
@@ -47,15 +48,7 @@ class LongPollConnectionsTest {
                                         3_000,
                                         due -> {
                                             conversation.reply(Reply.ok());
-                                            conversation.reply(
-                                                    new Reply.Batch(
-                                                            1,
-                                                            1,
-                                                            List.of(
-                                                                    Entry.plain(
-                                                                                    Buffer.buffer(
-                                                                                            "new"))
-                                                                            .encode())));
+                                            conversation.reply(newEntry());
                                         });
                             }
                         });
@@ -73,7 +66,7 @@ class LongPollConnectionsTest {
 
         assertThat(await(first.future()).payload()).hasToString("new");
         Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> verbs.size() == 5);
-        assertThat(verbs).containsExactly(Verb.READR, Verb.WAIT, Verb.READR, Verb.WAIT, Verb.READR);
+        assertThat(verbs).containsExactly(Verb.READX, Verb.WAIT, Verb.READX, Verb.WAIT, Verb.READX);
         await(client.close());
     }
 
@@ -84,16 +77,8 @@ class LongPollConnectionsTest {
                 ScriptedServer.start(
                         vertx,
                         (conversation, request) -> {
-                            if (((Command) request).verb() == Verb.READR) {
-                                conversation.reply(
-                                        hasWaited.get()
-                                                ? new Reply.Batch(
-                                                        1,
-                                                        1,
-                                                        List.of(
-                                                                Entry.plain(Buffer.buffer("new"))
-                                                                        .encode()))
-                                                : Reply.empty());
+                            if (((Command) request).verb() == Verb.READX) {
+                                conversation.reply(hasWaited.get() ? newEntry() : Reply.empty());
                             } else if (!hasWaited.getAndSet(true)) {
                                 conversation.reply(Reply.ok());
                             }
@@ -142,5 +127,11 @@ class LongPollConnectionsTest {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> server.openConnections() == 0);
+    }
+
+    private static Reply newEntry() {
+        Buffer record = Entry.plain(Buffer.buffer("new")).encode();
+        return PlacedRead.reply(
+                1, 1, 0, List.of(Buffer.buffer().appendLong(0).appendBuffer(record)));
     }
 }

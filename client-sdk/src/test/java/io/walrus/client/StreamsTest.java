@@ -11,7 +11,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.Reply;
 import io.walrus.scripted.ScriptedLog;
 import io.walrus.scripted.ScriptedServer;
@@ -399,13 +399,13 @@ class StreamsTest {
                         request ->
                                 looks.incrementAndGet() < 5
                                         ? Reply.empty()
-                                        : new Reply.Batch(1, 1, List.of(stored("late"))));
+                                        : PlacedRead.reply(1, 1, 0, List.of(placed(1, 0))));
         Promise<Entry> first = Promise.promise();
 
         client.reader("t", new TopicReaderOptions().setPollMillisMax(5).setTopicId(1))
                 .handler(first::tryComplete);
 
-        assertThat(await(first.future())).isEqualTo(new Entry(1, 0, 1, Buffer.buffer("late")));
+        assertThat(await(first.future())).isEqualTo(new Entry(1, 0, 1, Buffer.buffer("1:0")));
     }
 
     @Test
@@ -473,7 +473,7 @@ class StreamsTest {
         WalrusClient client =
                 client(
                         request ->
-                                request instanceof RecordCommand.Read read
+                                request instanceof PlacedRead read
                                                 && read.segment() == 2
                                                 && refused.getAndIncrement() < 3
                                         ? new Reply.Err(ErrorCode.NO_SEGMENT, "1 to 1, asked for 2")
@@ -537,8 +537,7 @@ class StreamsTest {
         WalrusClient client =
                 client(
                         request ->
-                                request instanceof RecordCommand.Read
-                                                || request instanceof Command.State
+                                request instanceof PlacedRead || request instanceof Command.State
                                         ? twoSegments(request)
                                         : log.apply(request));
         TopicWriter writer = client.writer("copy");
@@ -557,24 +556,28 @@ class StreamsTest {
         if (request instanceof Command.State) {
             return new Reply.Json("{}");
         }
-        if (!(request instanceof RecordCommand.Read read)) {
+        if (!(request instanceof PlacedRead read)) {
             return Reply.ok();
         }
         if (read.segment() == 1 && read.offset() < 2) {
             List<Buffer> entries = new ArrayList<>();
             for (long offset = read.offset(); offset < 2; offset++) {
-                entries.add(stored("1:" + offset));
+                entries.add(placed(1, offset));
             }
-            return new Reply.Batch(1, 2, entries);
+            return PlacedRead.reply(1, 2, 0, entries);
         }
         if (read.segment() == 1) {
-            return new Reply.Batch(2, 0, List.of());
+            return PlacedRead.reply(2, 0, 0, List.of());
         }
-        return read.offset() == 0 ? new Reply.Batch(2, 1, List.of(stored("2:0"))) : Reply.empty();
+        return read.offset() == 0
+                ? PlacedRead.reply(2, 1, 0, List.of(placed(2, 0)))
+                : Reply.empty();
     }
 
-    private static Buffer stored(String value) {
-        return Entry.plain(Buffer.buffer(value)).encode();
+    private static Buffer placed(int segment, long offset) {
+        return Buffer.buffer()
+                .appendLong(offset)
+                .appendBuffer(Entry.plain(Buffer.buffer(segment + ":" + offset)).encode());
     }
 
     private static Future<List<String>> all(WalrusClient client, TopicReaderOptions options) {

@@ -25,7 +25,7 @@ import io.walrus.client.bus.DurableEventBus;
 import io.walrus.client.bus.DurableEventBusOptions;
 import io.walrus.client.bus.DurableMessage;
 import io.walrus.protocol.Partitioner;
-import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.TopicRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -234,7 +234,7 @@ class ClientPartitionsTest {
         WalrusClient counting =
                 app.intercepted(
                         command -> {
-                            reads.addAndGet(command instanceof RecordCommand.Read ? 1 : 0);
+                            reads.addAndGet(command instanceof PlacedRead ? 1 : 0);
                             return null;
                         });
         List<Entry> received = new CopyOnWriteArrayList<>();

@@ -29,7 +29,6 @@ import io.walrus.client.bus.EventBusBridgeOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import java.nio.file.Path;
@@ -246,7 +245,7 @@ class ClientRecordsTest {
         WalrusClient released =
                 app.intercepted(
                         command ->
-                                command instanceof RecordCommand
+                                command instanceof Command.OnRecords
                                                 || command instanceof GroupCommand.TakeRecords
                                         ? new Reply.Err(ErrorCode.NO_COMMAND, "unknown command")
                                         : null);

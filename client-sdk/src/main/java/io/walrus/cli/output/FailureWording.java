@@ -85,7 +85,7 @@ public final class FailureWording {
     /** Replaces the verb that the command has sent. */
     private static String withoutOwnVerb(String message) {
         return message.replaceFirst(
-                        "no such command: .?(APPENDR|READR|GETR|TAKER|LOCATE|OFFSETOF|OFFSETS|TRIM|PARTS)\\b.*",
+                        "no such command: .?(APPENDR|READR|READX|GETR|TAKER|LOCATE|OFFSETOF|OFFSETS|TRIM|PARTS)\\b.*",
                         NEEDS_UPGRADE)
                 .replaceFirst("a name is 1-128 .*; came: .?[\\w.-]+@\\d+.?$", NEEDS_UPGRADE)
                 .replaceFirst(

@@ -89,7 +89,8 @@ final class ModuleMap {
             node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
             node.topic              : metadata node.replica node.segment node.storage node.task node.upgrade protocol
             node.plane              : client metadata node.append node.commit node.cursor node.group node.segment node.storage node.topic protocol node.read node.task
-            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade node.coordinator client node.plane node.topic node.read
+            node.backup             : node.task node.read node.cursor node.replica node.segment node.storage node.peer node.upgrade metadata metadata.lease protocol
+            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade node.coordinator client node.plane node.topic node.read node.backup
             node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client node.membership node.plane node.segment
             node.commit             : metadata node.segment protocol node.upgrade node.coordinator node.storage node.read
             node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease node.routing node.storage

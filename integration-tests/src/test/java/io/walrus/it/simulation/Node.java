@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -63,6 +64,7 @@ final class Node {
     private final List<Runnable> waitingForDisk = new ArrayList<>();
     private boolean diskHangs;
     private long requests;
+    private Set<Verb> unknownToPeers = Set.of();
     private final Map<Verb, Integer> peerRequests = new EnumMap<>(Verb.class);
     private final Map<Verb, ErrorCode> peerRefusals = new EnumMap<>(Verb.class);
     private @Nullable DataPlaneWiring plane;
@@ -98,7 +100,10 @@ final class Node {
                         full -> plane().rollOver(full),
                         StorageObserver.NONE,
                         process);
-        store.open(work -> process.handOff(() -> onDisk(work)), log -> open(log, disk));
+        store.open(
+                work -> process.handOff(() -> onDisk(work)),
+                log -> open(log, disk),
+                HiddenEntries::new);
     }
 
     private Wal open(WalOptions log, SimulatedDisk disk) {
@@ -220,6 +225,10 @@ final class Node {
         Consumer<Reply> watched = isPeer ? answer : health().watch(command, answer);
         if (isPeer) {
             peerRequests.merge(command.verb(), 1, Integer::sum);
+            if (unknownToPeers.contains(command.verb())) {
+                answer.accept(new Reply.Err(ErrorCode.NO_COMMAND, "no such command"));
+                return;
+            }
         }
         ErrorCode refusal = isPeer ? peerRefusals.get(command.verb()) : null;
         if (refusal != null) {
@@ -274,6 +283,11 @@ final class Node {
 
     void servePeers(Verb verb) {
         peerRefusals.remove(verb);
+    }
+
+    /** Answers other nodes like a release that does not know these verbs. */
+    void refuseFromPeers(Set<Verb> verbs) {
+        unknownToPeers = verbs;
     }
 
     /** How many requests with these verbs other nodes have sent to this run. */

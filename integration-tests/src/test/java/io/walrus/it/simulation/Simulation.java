@@ -62,7 +62,8 @@ final class Simulation {
         time.note(simulation.cluster.setup.toString());
         try {
             // Restoring single topics needs the newest level.
-            simulation.run(seed % 3 != 0 || simulation.backups.isPresent(), seed % 5 == 4);
+            simulation.run(
+                    seed % 3 != 0 || simulation.backups.isPresent(), seed % 5 == 4, seed % 5 == 2);
         } catch (RuntimeException | AssertionError thrown) {
             var stack = new StringWriter();
             thrown.printStackTrace(new PrintWriter(stack));
@@ -80,7 +81,7 @@ final class Simulation {
                 time.fingerprint());
     }
 
-    private void run(boolean isNew, boolean hasDelays) {
+    private void run(boolean isNew, boolean hasDelays, boolean hasHoles) {
         var convergence = new Convergence(cluster);
         if (isNew) {
             cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
@@ -102,6 +103,10 @@ final class Simulation {
                 hasDelays && cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
                         ? Optional.of(new Jobs(clients, "reminders", Setup.REPLICAS))
                         : Optional.empty();
+        Optional<SparseTopic> sparse =
+                hasHoles && cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
+                        ? Optional.of(new SparseTopic(clients))
+                        : Optional.empty();
         backups.ifPresent(Backups::start);
         new Faults(cluster).runFor(FAULT_MILLIS);
         clients.stop();
@@ -118,6 +123,7 @@ final class Simulation {
         kafka.forEach(KafkaPartition::finish);
         groups.forEach(group -> group.drain(DRAIN_MILLIS_MAX));
         jobs.ifPresent(Jobs::check);
+        sparse.ifPresent(SparseTopic::check);
         backups.ifPresent(Backups::check);
         convergence.await();
         NodeHealthCheck.awaitHealthy(cluster);

@@ -1,12 +1,11 @@
 package io.walrus.node.coordinator;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
+import io.walrus.node.read.ReadBatch;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.StoredSegment;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -31,11 +30,8 @@ public interface CoordinatorNode {
         return done;
     }
 
-    /**
-     * Reads the payloads of consecutive entries of a segment, from any replica. Returns none if the
-     * entry at {@code offset} is not available.
-     */
-    CompletionStage<List<Buffer>> payloads(
+    /** Reads the payloads of consecutive entries of a segment, from any replica. */
+    CompletionStage<ReadBatch> payloads(
             StoredSegment segment, long offset, int entriesMax, int bytesMax);
 
     /** Starts or joins the rollover of a segment that this node leads. */

@@ -1,6 +1,5 @@
 package io.walrus.node.coordinator;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentMetadata;
@@ -8,6 +7,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.coordinator.StateMachine.Loaded;
 import io.walrus.node.coordinator.StateMachine.Replay;
+import io.walrus.node.read.ReadBatch;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -15,7 +15,6 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -129,13 +128,14 @@ public final class StateLoader<S> {
                 .exceptionally(this::failRead)
                 .thenCompose(
                         records -> {
-                            if (records.isEmpty()) {
+                            // A state must be replayed whole, so a hole is not passed.
+                            if (records.entries().isEmpty() || records.start().offset() != offset) {
                                 throw retry(
                                         "expected %d records in segment %d of %s, but could read only %d"
                                                 .formatted(count, segment, topic.name(), offset));
                             }
-                            records.forEach(replay::add);
-                            return replay(segment, offset + records.size(), count, replay);
+                            records.entries().forEach(replay::add);
+                            return replay(segment, records.next().offset(), count, replay);
                         });
     }
 
@@ -143,7 +143,7 @@ public final class StateLoader<S> {
      * A node that is behind or has just failed causes errors such as NO_SEGMENT and UNKNOWN. They
      * would mislead a client, because the read changed nothing and will succeed later.
      */
-    private List<Buffer> failRead(Throwable failure) {
+    private ReadBatch failRead(Throwable failure) {
         Reply.Err cause = Refusals.of(failure);
         throw cause.code() == ErrorCode.DAMAGED || cause.code().mayRetry()
                 ? new RefusedException(cause)

@@ -132,7 +132,8 @@ final class PeerReads {
         // The other verbs return the consecutive entries before the next place.
         long next = batch.nextOffset() - batch.entries().size();
         int count = 0;
-        for (Buffer entry : batch.entries()) {
+        for (Buffer entry :
+                form == EntryForm.PLACED ? PlacedRead.recordsIn(batch) : batch.entries()) {
             long offset = form == EntryForm.PLACED ? PlacedRead.offsetOf(entry) : next;
             if (!offer(sink, offset, form, entry)) {
                 return result(read, offset, Stop.LIMIT, count);

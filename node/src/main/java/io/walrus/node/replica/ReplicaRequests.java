@@ -242,21 +242,21 @@ public final class ReplicaRequests {
 
     public void raw(TopicMetadata topic, Command.Raw request, Consumer<Reply> answer) {
         StoredSegment held = StoredSegment.of(topic, request.segment());
-        answer(
-                answer,
-                store.replicas()
-                        .raw(held, request.offset(), request.maxBytes())
-                        .thenApply(
-                                entries ->
-                                        entries.isEmpty()
-                                                ? Reply.empty()
-                                                : new Reply.Batch(
-                                                        request.segment(),
-                                                        entries.get(entries.size() - 1).offset()
-                                                                + 1,
-                                                        entries.stream()
-                                                                .map(TimedEntry::write)
-                                                                .toList())));
+        answer(answer, raw(held, request.offset(), request.maxBytes()));
+    }
+
+    /** Returns {@link ReplicaStore#raw} as the reply to RAW and DUMP. */
+    public CompletionStage<Reply> raw(StoredSegment held, long offset, int bytesMax) {
+        return store.replicas()
+                .raw(held, offset, bytesMax)
+                .thenApply(
+                        entries ->
+                                entries.isEmpty()
+                                        ? Reply.empty()
+                                        : new Reply.Batch(
+                                                held.number(),
+                                                entries.get(entries.size() - 1).offset() + 1,
+                                                entries.stream().map(TimedEntry::write).toList()));
     }
 
     /** Answers PRODS from this node's copy of a sealed segment. */

@@ -1,162 +1,28 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
-import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.PendingRestore;
-import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.cursor.SharedCursors;
-import io.walrus.node.read.SegmentReader;
-import io.walrus.node.read.TopicOffsets;
-import io.walrus.node.replica.ReplicaRequests;
-import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
-import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.backup.BackupReads;
 import io.walrus.node.storage.StoredTopic;
-import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.BackupCommand;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.EntriesDigest;
-import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
-import java.util.Comparator;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 
-/**
- * Answers CATALOG, SNAPSHOT, DUMP and DIGEST, which read a cluster for a backup and change nothing.
- */
+/** Routes SNAPSHOT, DUMP and DIGEST to a node that can answer them. */
 final class BackupHandlers {
 
-    private static final int PAGE_PARTITIONS_MAX = 2_000;
-    private static final int DIGEST_READ_BYTES = 256 << 10;
-
     private final RequestForwarder forwarder;
-    private final MetadataService metadata;
-    private final SegmentReader reads;
-    private final SharedCursors cursors;
-    private final ReplicaRequests replicas;
-    private final SharedRounds<Boolean> catchUps;
+    private final BackupReads backups;
 
-    BackupHandlers(
-            RequestForwarder forwarder,
-            MetadataService metadata,
-            SegmentReader reads,
-            SharedCursors cursors,
-            ReplicaRequests replicas) {
+    BackupHandlers(RequestForwarder forwarder, BackupReads backups) {
         this.forwarder = forwarder;
-        this.metadata = metadata;
-        this.reads = reads;
-        this.cursors = cursors;
-        this.replicas = replicas;
-        this.catchUps = new SharedRounds<>(metadata::catchUp);
+        this.backups = backups;
     }
 
-    static CompletionStage<Reply> catalog(MetadataService metadata, BackupCommand.Catalog request) {
-        return metadata.catchUp()
-                .thenApply(
-                        isUpToDate ->
-                                isUpToDate
-                                        ? catalog(metadata.view(), request.afterId())
-                                        : Refusals.unreachable());
-    }
-
-    private static Reply catalog(ClusterMetadata view, long afterId) {
-        var page = new JsonArray();
-        view.topics().values().stream()
-                .filter(topic -> topic.id() > afterId)
-                .sorted(Comparator.comparingLong(TopicMetadata::id))
-                .limit(PAGE_PARTITIONS_MAX)
-                .forEach(
-                        topic ->
-                                page.add(
-                                        new JsonObject()
-                                                .put("name", topic.name())
-                                                .put("id", topic.id())
-                                                .put("internal", topic.isInternal())));
-        var cluster =
-                new JsonObject()
-                        .put("id", view.clusterId())
-                        .put("version", view.version())
-                        .put("epoch_floor", view.epochFloor())
-                        .put("replicas", view.replicationFactor())
-                        .put("retention", view.retention().word());
-        var json = new JsonObject().put("cluster", cluster).put("partitions", page);
-        json.putNull("restoring_topics");
-        view.restore().ifPresent(pending -> describe(pending, json));
-        return new Reply.Json(json.encode());
-    }
-
-    /** Only a restore of the whole cluster is {@code restoring}, which stops a backup. */
-    private static void describe(PendingRestore pending, JsonObject catalog) {
-        if (pending.reservation().isEmpty()) {
-            catalog.put("restoring", pending.backupId());
-            return;
-        }
-        PendingRestore.Reservation reserved = pending.reservation().get();
-        catalog.put(
-                "restoring_topics",
-                new JsonObject()
-                        .put("backup", pending.backupId())
-                        .put("topics", new JsonArray(reserved.topics()))
-                        .put("first_id", reserved.firstId()));
-    }
-
-    /**
-     * The leader catches up first, because named cursors may have been committed on other nodes.
-     */
     void snapshot(TopicMetadata topic, BackupCommand.Snapshot snapshot, RoutedRequest request) {
         forwarder.toLeader(
                 request,
                 topic,
                 () ->
                         forwarder.answer(
-                                request,
-                                catchUps.next()
-                                        .thenCompose(
-                                                isUpToDate ->
-                                                        isUpToDate
-                                                                ? snapshot(StoredTopic.of(topic))
-                                                                : CompletableFuture.completedStage(
-                                                                        Refusals.unreachable())),
-                                reply -> reply));
-    }
-
-    /** Reads the cursors before the end, so that none of them is beyond it. */
-    private CompletionStage<Reply> snapshot(StoredTopic stored) {
-        ClusterMetadata view = metadata.view();
-        TopicMetadata topic =
-                stored.knownIn(view)
-                        .orElseThrow(
-                                () -> new RefusedException(Reply.Err.unknownTopic(stored.name())));
-        Optional<SegmentMetadata> open = topic.openSegment();
-        if (open.isEmpty()
-                || topic.segments().stream()
-                        .anyMatch(
-                                one -> one.state() == SegmentState.SEALING && !one.isLost(view))) {
-            cursors.hurryRecovery(topic);
-            throw TopicOffsets.unknown(view, topic);
-        }
-        return cursors.position(stored)
-                .exceptionallyCompose(
-                        failure ->
-                                Refusals.of(failure).code() == ErrorCode.GONE
-                                        ? CompletableFuture.completedStage(topic.cursor())
-                                        : CompletableFuture.failedStage(failure))
-                .thenCompose(
-                        cursor ->
-                                reads.endHere(stored.segment(open.get().number()), open.get())
-                                        .thenApply(
-                                                count ->
-                                                        new Reply.Json(
-                                                                PartitionSnapshot.write(
-                                                                                view, topic, cursor,
-                                                                                count)
-                                                                        .encode())));
+                                request, backups.snapshot(StoredTopic.of(topic)), reply -> reply));
     }
 
     void dump(TopicMetadata topic, BackupCommand.Dump dump, RoutedRequest request) {
@@ -164,15 +30,7 @@ final class BackupHandlers {
                 request,
                 topic,
                 dump.segment(),
-                segment ->
-                        reads.ask(
-                                segment,
-                                dump,
-                                request.isForwarded(),
-                                Reply.empty(),
-                                () ->
-                                        read(topic, segment, dump.offset(), dump.maxBytes())
-                                                .thenApply(batch -> batch)));
+                segment -> backups.dump(segment, dump, request.isForwarded()));
     }
 
     void digest(TopicMetadata topic, BackupCommand.Digest range, RoutedRequest request) {
@@ -180,69 +38,6 @@ final class BackupHandlers {
                 request,
                 topic,
                 range.segment(),
-                segment ->
-                        reads.ask(
-                                segment,
-                                range,
-                                request.isForwarded(),
-                                digestReply(new EntriesDigest()),
-                                () ->
-                                        digest(
-                                                topic,
-                                                segment,
-                                                range.offset(),
-                                                range.count(),
-                                                new EntriesDigest())));
-    }
-
-    /** Holds one read in memory at a time. */
-    private CompletionStage<Reply> digest(
-            TopicMetadata topic,
-            StoredSegment segment,
-            long offset,
-            int count,
-            EntriesDigest digest) {
-        return read(topic, segment, offset, DIGEST_READ_BYTES)
-                .thenCompose(
-                        batch -> {
-                            int read = Math.min(count, batch.entries().size());
-                            batch.entries().subList(0, read).forEach(digest::add);
-                            return read == count
-                                    ? CompletableFuture.completedStage(digestReply(digest))
-                                    : digest(
-                                            topic,
-                                            segment,
-                                            batch.nextOffset(),
-                                            count - read,
-                                            digest);
-                        });
-    }
-
-    private static Reply digestReply(EntriesDigest digest) {
-        return new Reply.Json(JsonObject.of("sha256", digest.finish()).encode());
-    }
-
-    private CompletionStage<Reply.Batch> read(
-            TopicMetadata topic, StoredSegment segment, long offset, int bytesMax) {
-        var reply = new CompletableFuture<Reply>();
-        replicas.raw(
-                topic,
-                new Command.Raw(topic.name(), segment.number(), offset, bytesMax),
-                reply::complete);
-        return reply.thenApply(found -> requireEntries(segment, offset, found));
-    }
-
-    /** A failure, unlike an error reply, sends the request on to the next replica. */
-    private static Reply.Batch requireEntries(StoredSegment segment, long offset, Reply found) {
-        if (found instanceof Reply.Batch batch) {
-            return batch;
-        }
-        throw new RefusedException(
-                found instanceof Reply.Err err
-                        ? err
-                        : new Reply.Err(
-                                ErrorCode.NO_LEADER,
-                                "entry %d of %s is not on this replica; try again"
-                                        .formatted(offset, segment)));
+                segment -> backups.digest(segment, range, request.isForwarded()));
     }
 }

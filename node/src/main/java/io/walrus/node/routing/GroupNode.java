@@ -1,7 +1,6 @@
 package io.walrus.node.routing;
 
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
@@ -13,6 +12,7 @@ import io.walrus.node.group.Groups;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.read.EntryCollector;
 import io.walrus.node.read.EntryForm;
+import io.walrus.node.read.ReadBatch;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicReads;
 import io.walrus.node.segment.Rollover;
@@ -20,7 +20,6 @@ import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.storage.WriteGate;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /** What groups use of their node, by the ways of all other requests. */
@@ -81,13 +80,12 @@ final class GroupNode implements Groups.Node {
     }
 
     @Override
-    public CompletionStage<List<Buffer>> payloads(
+    public CompletionStage<ReadBatch> payloads(
             StoredSegment segment, long offset, int entriesMax, int bytesMax) {
         var from = new CursorPosition(segment.number(), offset);
         var sink = EntryCollector.consecutive(EntryForm.PAYLOAD, entriesMax, bytesMax);
         return reads.read(segment, offset, false, sink)
-                .thenApply(result -> sink.finish(from, result))
-                .thenApply(found -> found.start().equals(from) ? found.entries() : List.of());
+                .thenApply(result -> sink.finish(from, result));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.walrus.node.routing;
 
 import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
+import io.walrus.node.backup.BackupReads;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.topic.TopicChanges;
@@ -120,7 +121,7 @@ public final class NativeVerbs {
         }
         return command instanceof BackupCommand.Restore step
                 ? handlers.restores().step(step, isPeer)
-                : BackupHandlers.catalog(metadata, (BackupCommand.Catalog) command);
+                : BackupReads.catalog(metadata, (BackupCommand.Catalog) command);
     }
 
     private static void confirm(Future<?> change, Consumer<Reply> answer) {

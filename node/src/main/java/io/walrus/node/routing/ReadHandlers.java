@@ -22,9 +22,9 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Reads entries by place, and finds the place of an entry. No cursor moves. */
@@ -50,42 +50,67 @@ final class ReadHandlers {
 
     void read(TopicMetadata topic, Command.Read read, RoutedRequest request) {
         var place = new CursorPosition(read.segment(), read.offset());
-        read(topic, place, consecutive(EntryForm.PAYLOAD, read.maxBytes()), request);
+        read(
+                topic,
+                place,
+                consecutive(EntryForm.PAYLOAD, read.maxBytes()),
+                request,
+                ReadHandlers::reply);
     }
 
     void readRecords(TopicMetadata topic, RecordCommand.Read read, RoutedRequest request) {
         var place = new CursorPosition(read.segment(), read.offset());
-        read(topic, place, consecutive(EntryForm.RECORD, read.maxBytes()), request);
+        read(
+                topic,
+                place,
+                consecutive(EntryForm.RECORD, read.maxBytes()),
+                request,
+                ReadHandlers::reply);
     }
 
     void readPlaced(TopicMetadata topic, PlacedRead read, RoutedRequest request) {
         var place = new CursorPosition(read.segment(), read.offset());
         var all = EntryCollector.of(EntryForm.PLACED, Command.BATCH_ENTRIES_MAX, read.maxBytes());
-        read(topic, place, all, request);
+        read(
+                topic,
+                place,
+                all,
+                request,
+                (next, batch) ->
+                        PlacedRead.reply(
+                                next.segment(),
+                                next.offset(),
+                                topic.missedBetween(place, batch.start()),
+                                batch.entries()));
     }
 
     /** Reads one segment for another node; for a client it continues in the next segment. */
     private void read(
-            TopicMetadata topic, CursorPosition place, EntryCollector sink, RoutedRequest request) {
+            TopicMetadata topic,
+            CursorPosition place,
+            EntryCollector sink,
+            RoutedRequest request,
+            BiFunction<CursorPosition, ReadBatch, Reply> wording) {
         // A reader may know the next segment before this node does.
         int last = topic.lastSegment().number();
         if (request.isForwarded()) {
-            readSegment(topic, place, sink, request, ReadHandlers::replyToPeer);
+            readSegment(
+                    topic, place, sink, request, batch -> wording.apply(nextForPeer(batch), batch));
         } else if (place.compareTo(new CursorPosition(last + 1, 0)) > 0) {
             forwarder.answerUnknownSegment(request, StoredSegment.of(topic, place.segment()));
         } else {
             forwarder.answer(
                     request,
                     topics.collect(topic, place, sink),
-                    batch -> reply(TopicReads.unlessLost(topic, batch)));
+                    batch -> wording.apply(batch.next(), TopicReads.unlessLost(topic, batch)));
         }
     }
 
     /** At the end of a sealed segment the reply names the next one, which the peer may not know. */
-    private static Reply replyToPeer(ReadBatch batch) {
+    private static CursorPosition nextForPeer(ReadBatch batch) {
         return batch.stop() == Stop.END_OF_SEGMENT && batch.next().equals(batch.from())
-                ? new Reply.Batch(batch.next().segment() + 1, 0, List.of())
-                : reply(batch);
+                ? new CursorPosition(batch.next().segment() + 1, 0)
+                : batch.next();
     }
 
     void readTimed(TopicMetadata topic, Command.ReadTimed read, RoutedRequest request) {
@@ -96,7 +121,8 @@ final class ReadHandlers {
                     place,
                     consecutive(EntryForm.TIMED, read.maxBytes()),
                     request,
-                    batch -> batch.entries().isEmpty() ? Reply.empty() : reply(batch));
+                    batch ->
+                            batch.entries().isEmpty() ? Reply.empty() : reply(batch.next(), batch));
         }
     }
 
@@ -183,8 +209,8 @@ final class ReadHandlers {
         return EntryCollector.consecutive(form, Command.BATCH_ENTRIES_MAX, bytesMax);
     }
 
-    private static Reply reply(ReadBatch batch) {
-        return new Reply.Batch(batch.next().segment(), batch.next().offset(), batch.entries());
+    private static Reply reply(CursorPosition next, ReadBatch batch) {
+        return new Reply.Batch(next.segment(), next.offset(), batch.entries());
     }
 
     void find(TopicMetadata topic, Command.Find find, RoutedRequest request) {

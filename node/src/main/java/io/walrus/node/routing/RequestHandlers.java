@@ -5,6 +5,8 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.backup.BackupReads;
+import io.walrus.node.backup.Restores;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.cursor.CursorBounds;
 import io.walrus.node.cursor.CursorSkip;
@@ -108,7 +110,8 @@ final class RequestHandlers {
         on(RecordCommand.OffsetOf.class, offsets::offsetOf);
         on(RecordCommand.Offsets.class, offsets::offsets);
 
-        var backups = new BackupHandlers(forwarder, metadata, reads, cursors, replicas);
+        var backups =
+                new BackupHandlers(forwarder, new BackupReads(metadata, reads, cursors, replicas));
         on(BackupCommand.Snapshot.class, backups::snapshot);
         on(BackupCommand.Dump.class, backups::dump);
         on(BackupCommand.Digest.class, backups::digest);

@@ -2,6 +2,7 @@ package io.walrus.node.commit;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
@@ -18,6 +19,8 @@ import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.coordinator.CoordinatorNode;
 import io.walrus.node.coordinator.CoordinatorRuntime;
+import io.walrus.node.read.ReadBatch;
+import io.walrus.node.read.ReadBatches;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.StoredSegment;
@@ -161,10 +164,12 @@ public final class OneCoordinator implements CoordinatorNode {
 
     /** Returns two entries at a time, so that loading takes several reads. */
     @Override
-    public CompletionStage<List<Buffer>> payloads(
+    public CompletionStage<ReadBatch> payloads(
             StoredSegment segment, long offset, int entriesMax, int bytesMax) {
         List<Buffer> all = isUnreadable ? List.of() : segment(segment);
         return CompletableFuture.completedStage(
-                all.stream().skip(offset).limit(Math.min(2, entriesMax)).toList());
+                ReadBatches.consecutive(
+                        new CursorPosition(segment.number(), offset),
+                        all.stream().skip(offset).limit(Math.min(2, entriesMax)).toList()));
     }
 }

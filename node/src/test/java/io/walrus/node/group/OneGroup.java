@@ -21,6 +21,7 @@ import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.read.ReadBatch;
 import io.walrus.node.read.ReadBatches;
 import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.read.TopicReads;
@@ -386,17 +387,19 @@ final class OneGroup implements Groups.Node {
     }
 
     @Override
-    public CompletionStage<List<Buffer>> payloads(
+    public CompletionStage<ReadBatch> payloads(
             StoredSegment own, long offset, int entriesMax, int bytesMax) {
         stateReads++;
         if (readFailure != null) {
             return CompletableFuture.failedStage(readFailure);
         }
         return CompletableFuture.completedStage(
-                segments.getOrDefault(own, List.of()).stream()
-                        .skip(offset)
-                        .limit(entriesMax)
-                        .toList());
+                ReadBatches.consecutive(
+                        new CursorPosition(own.number(), offset),
+                        segments.getOrDefault(own, List.of()).stream()
+                                .skip(offset)
+                                .limit(entriesMax)
+                                .toList()));
     }
 
     @Override

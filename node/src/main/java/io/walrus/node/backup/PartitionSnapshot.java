@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.backup;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -16,6 +16,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TrimPoint;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Retention;
 import io.walrus.protocol.TopicName;
 import java.util.ArrayList;
@@ -125,7 +126,7 @@ final class PartitionSnapshot {
                                         TopicName.checkCursor(one.getKey()),
                                         place((JsonObject) one.getValue(), segments)));
         return new TopicMetadata(
-                ClientRequests.storedName(name),
+                Partition.of(name).storedName(),
                 json.getLong("id"),
                 segments,
                 place(json.getJsonObject("cursor"), segments),

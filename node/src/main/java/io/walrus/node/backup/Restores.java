@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.backup;
 
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -25,6 +25,7 @@ import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -44,7 +45,7 @@ import java.util.function.Supplier;
  * entries on to them. It keeps no state, so the client can continue on any other node. Any thread
  * may call; nothing blocks.
  */
-final class Restores {
+public final class Restores {
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -54,7 +55,7 @@ final class Restores {
     private final RestoredSegments segments;
     private final int topicsMax;
 
-    Restores(
+    public Restores(
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
@@ -71,9 +72,11 @@ final class Restores {
     }
 
     /**
+     * Answers RESTORE.
+     *
      * @param isForwarded whether another node asks only whether this one is empty
      */
-    CompletionStage<Reply> step(BackupCommand.Restore request, boolean isForwarded) {
+    public CompletionStage<Reply> step(BackupCommand.Restore request, boolean isForwarded) {
         if (isForwarded) {
             return checkEmptyHere().thenApply(empty -> Reply.ok());
         }
@@ -202,9 +205,11 @@ final class Restores {
     }
 
     /**
+     * Answers LOAD.
+     *
      * @param isForwarded whether another node has chosen this one as a replica
      */
-    CompletionStage<Reply> load(BackupCommand.Load load, boolean isForwarded) {
+    public CompletionStage<Reply> load(BackupCommand.Load load, boolean isForwarded) {
         ClusterMetadata known = metadata.view();
         return (isReserved(load, known) ? CompletableFuture.completedStage(known) : upToDate())
                 .thenCompose(
@@ -234,13 +239,13 @@ final class Restores {
     private static boolean isReserved(BackupCommand.Load load, ClusterMetadata view) {
         return view.restore()
                 .filter(pending -> pending.reserves(load.topicId()))
-                .filter(pending -> pending.reserves(ClientRequests.storedName(load.partition())))
+                .filter(pending -> pending.reserves(Partition.of(load.partition()).storedName()))
                 .isPresent();
     }
 
     private CompletionStage<Loaded> loadHere(BackupCommand.Load load) {
         StoredSegment segment =
-                new StoredTopic(ClientRequests.storedName(load.partition()), load.topicId())
+                new StoredTopic(Partition.of(load.partition()).storedName(), load.topicId())
                         .segment(load.segment());
         CompletionStage<Long> loaded;
         try {
