@@ -77,7 +77,7 @@ final class LevelChanges {
                         ? asked.contains(use.level())
                         : REQUESTS.contains(command.getClass());
         if (!isAsked) {
-            cluster.time.fail("nobody asked for the feature level of " + command);
+            cluster.time.fail("no operator or request asked for the feature level of " + command);
         }
     }
 }

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.SegmentState;
+import io.walrus.node.observe.Verdict;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -112,6 +114,14 @@ final class ScriptedFaultsTest {
                     only.kill();
                     only.restore(backup);
                     only.start();
+                    time.runFor(8_000);
+
+                    Verdict verdict = only.running().orElseThrow().health().verdict();
+                    assertThat(verdict.upgrade().current()).isEqualTo(FeatureLevel.REPLICAS);
+                    assertThat(verdict.upgrade().waiting())
+                            .anyMatch(work -> work.contains("lost segments"));
+
+                    script.cluster.levels.upgrade(FeatureLevel.RESTORE);
                     time.runFor(8_000);
 
                     assertThat(trace).anyMatch(line -> line.contains("RestoreSegment"));

@@ -26,7 +26,7 @@ import java.util.function.LongSupplier;
  *
  * <p>Any command in the metadata log raises the cluster to the command's level. The parts of a node
  * therefore get a {@linkplain #guard guarded} service, which refuses commands above the current
- * level, and only this class can reach the service behind it. Thread-safe; nothing blocks.
+ * level, and only this class can reach the unguarded one. Thread-safe; nothing blocks.
  */
 public final class Upgrades {
     private static final System.Logger LOG = System.getLogger(Upgrades.class.getName());
