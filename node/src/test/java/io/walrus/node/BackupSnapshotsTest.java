@@ -19,48 +19,21 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Several snapshots in one directory, and restores of single topics from them. */
-@SuppressWarnings("NullAway.Init") // JUnit sets the fields.
-final class BackupSnapshotsTest {
+final class BackupSnapshotsTest extends BackupFixture {
 
     private static final String LARGE = "x".repeat(100_000);
 
-    private static BackupCluster cluster;
-
-    @TempDir Path dir;
-    private Path backup;
-
-    @BeforeAll
-    static void start(@TempDir Path data) throws IOException {
-        cluster = new BackupCluster(data, 1, draft -> draft.monitorMillis = 100);
-    }
-
-    @AfterAll
-    static void stop() {
-        cluster.close();
-    }
-
-    @BeforeEach
-    void createTopic() {
-        new JsonArray(cluster.ask("TOPICS")).forEach(topic -> cluster.run("DELETE " + topic));
-        cluster.run("REGISTER t", "PUT t first", "ROLL t", "PUT t second");
-        backup = dir.resolve("backup");
-    }
-
     @Test
     void deletedTopicIsReportedAndCanBeRestoredFromAnEarlierSnapshot() throws IOException {
-        cluster.run("REGISTER invoices", "PUT invoices paid", "GROUPSET t workers 1 0 0 dead");
+        source.run("REGISTER invoices", "PUT invoices paid", "GROUPSET t workers 1 0 0 dead");
         backUp();
         Map<Path, String> before = contents(backup);
-        cluster.run("DELETE invoices", "TRIM t 1", "GROUPDEL t workers");
+        source.run("DELETE invoices", "TRIM t 1", "GROUPDEL t workers");
 
         assertThat(backUp().err())
                 .contains(
@@ -75,12 +48,12 @@ final class BackupSnapshotsTest {
                 .contains("snapshot 2 has no topic invoices");
         assertThat(cli("restore %s --topic invoices").succeeded().out())
                 .startsWith("Restored invoices from snapshot 1");
-        assertThat(cluster.ask("GET invoices")).isEqualTo("OK paid");
+        assertThat(source.ask("GET invoices")).isEqualTo("OK paid");
     }
 
     @Test
     void topicIsRestoredBesideTheOriginalWithItsCursorsGroupsAndSettings() {
-        cluster.run(
+        source.run(
                 "KEEP t entries=5000",
                 "COMMIT t audit 2 0",
                 "GET t",
@@ -89,65 +62,64 @@ final class BackupSnapshotsTest {
                 "PARTS t 2",
                 "PUT t@1 third");
         backUp();
-        cluster.run("PUT t@0 later");
+        source.run("PUT t@0 later");
 
         assertThat(cli("restore %s --topic t").failedWith(1)).contains("already has the topic t");
         assertThat(cli("restore %s --topic t --as u").succeeded().err())
                 .contains("Kafka groups were not restored", "cannot be redriven");
 
         for (String read : List.of("READR %s@0 1 0 999", "READR %s@1 1 0 999", "CURSORS %s@0")) {
-            assertThat(cluster.ask(read.formatted("u")))
-                    .isEqualTo(cluster.ask(read.formatted("t")));
+            assertThat(source.ask(read.formatted("u"))).isEqualTo(source.ask(read.formatted("t")));
         }
         assertThat(state("u").getValue("retention")).isEqualTo(state("t").getValue("retention"));
         assertThat(state("u").getLong("topic_id")).isGreaterThan(state("t").getLong("topic_id"));
-        assertThat(cluster.ask("TAKE u@0 workers 9 999 60000 0"))
+        assertThat(source.ask("TAKE u@0 workers 9 999 60000 0"))
                 .startsWith("OK 1 ")
                 .endsWith("second");
-        assertThat(cluster.ask("TAKE u@1 workers 9 999 60000 0")).endsWith("third");
-        assertThat(cluster.ask("TAKE t@0 workers 9 999 60000 0")).startsWith("OK 2 ");
-        assertThat(cluster.ask("GET u@0")).isEqualTo("OK second");
-        assertThat(cluster.ask("APPEND u@0 new")).isEqualTo("OK 3 0");
-        assertThat(cluster.ask("OFFSETS u@0")).isEqualTo("{\"start\":0,\"end\":3}");
+        assertThat(source.ask("TAKE u@1 workers 9 999 60000 0")).endsWith("third");
+        assertThat(source.ask("TAKE t@0 workers 9 999 60000 0")).startsWith("OK 2 ");
+        assertThat(source.ask("GET u@0")).isEqualTo("OK second");
+        assertThat(source.ask("APPEND u@0 new")).isEqualTo("OK 3 0");
+        assertThat(source.ask("OFFSETS u@0")).isEqualTo("{\"start\":0,\"end\":3}");
     }
 
     @Test
     void unfinishedRestoreReservesOnlyItsNameAndIds() throws IOException {
         backUp();
         String restore = "restore %s --topic t --as u".formatted(backup);
-        cluster.cli(restore, request -> request.contains("\"stage\"") ? "RESTORE" : request)
+        source.cli(restore, request -> request.contains("\"stage\"") ? "RESTORE" : request)
                 .failedWith(1);
 
-        assertThat(cluster.ask("REGISTER u")).contains("unfinished restore of this topic");
-        assertThat(cluster.ask("LOAD t " + state("t").getLong("topic_id") + " 0 2 9 1 1 \1\0\0\0x"))
+        assertThat(source.ask("REGISTER u")).contains("unfinished restore of this topic");
+        assertThat(source.ask("LOAD t " + state("t").getLong("topic_id") + " 0 2 9 1 1 \1\0\0\0x"))
                 .contains("requires a restore in progress");
         assertThat(cli("restore %s --topic t --as v").failedWith(1)).contains("restore --abort");
-        cluster.run("REGISTER v", "PUT t third");
+        source.run("REGISTER v", "PUT t third");
         backUp();
 
-        assertThat(cluster.cli(restore).succeeded().out()).contains("from snapshot 1");
-        assertThat(cluster.cli("restore --abort").succeeded().out()).contains("no unfinished");
+        assertThat(source.cli(restore).succeeded().out()).contains("from snapshot 1");
+        assertThat(source.cli("restore --abort").succeeded().out()).contains("no unfinished");
     }
 
     @Test
     void restoreThatIsAbortedMeanwhileFails() throws IOException {
         backUp();
 
-        cluster.cli(
+        source.cli(
                         "restore %s --topic t --as u".formatted(backup),
                         "\"finish\"",
-                        () -> cluster.cli("restore --abort").succeeded())
+                        () -> source.cli("restore --abort").succeeded())
                 .failedWith(1);
 
-        assertThat(cluster.ask("TOPICS")).isEqualTo("[\"t\"]");
-        cluster.run("REGISTER u");
+        assertThat(source.ask("TOPICS")).isEqualTo("[\"t\"]");
+        source.run("REGISTER u");
     }
 
     @Test
     void pruningFreesWhatOnlyTheDeletedSnapshotsUsed() throws IOException {
-        cluster.run("REGISTER big", "PUT big " + LARGE);
+        source.run("REGISTER big", "PUT big " + LARGE);
         backUp();
-        cluster.run("DELETE big", "PUT t third");
+        source.run("DELETE big", "PUT t third");
         backUp();
         backUp();
         Map<Path, String> before = contents(backup);
@@ -168,14 +140,14 @@ final class BackupSnapshotsTest {
         assertThat(snapshots()).containsExactly(3);
         assertThat(String.join("", contents(backup).values())).hasSizeLessThan(5_000);
         cli("restore %s --topic t --as u").succeeded();
-        assertThat(cluster.ask("FETCH u 2 1")).isEqualTo("OK 2 third");
+        assertThat(source.ask("FETCH u 2 1")).isEqualTo("OK 2 third");
     }
 
     @Test
     void pruningThatWasInterruptedIsCompletedByTheNext() throws IOException {
-        cluster.run("REGISTER big", "PUT big " + LARGE);
+        source.run("REGISTER big", "PUT big " + LARGE);
         backUp();
-        cluster.run("DELETE big");
+        source.run("DELETE big");
         backUp();
         byte[] replaced = Files.readAllBytes(pack(1));
         cli("snapshot delete %s 1 --yes").succeeded();
@@ -201,7 +173,7 @@ final class BackupSnapshotsTest {
                                     List.of(
                                             cli("snapshot prune %s --keep-last 1 --yes"),
                                             cli("snapshot list %s")));
-            cluster.cli(use[0] + backup, use[1], meanwhile).succeeded();
+            source.cli(use[0] + backup, use[1], meanwhile).succeeded();
             assertThat(results.join().get(0).failedWith(1)).contains("is using");
             assertThat(results.join().get(1).succeeded().out()).startsWith("SNAPSHOT");
         }
@@ -224,9 +196,9 @@ final class BackupSnapshotsTest {
 
     @Test
     void damageThatCannotBeRepairedLeavesTheOtherTopicsRestorable() throws IOException {
-        cluster.run("REGISTER gone", "PUT gone unique");
+        source.run("REGISTER gone", "PUT gone unique");
         backUp();
-        cluster.run("DELETE gone");
+        source.run("DELETE gone");
         damage(pack(1), "unique");
 
         assertThat(cli("backup %s --repair").failedWith(1)).contains("repair snapshot 1");
@@ -251,13 +223,13 @@ final class BackupSnapshotsTest {
 
     @Test
     void pruningKeepsADamagedPackThatMayHaveTheOnlyCopy() throws IOException {
-        cluster.run("REGISTER gone", "PUT gone unique");
+        source.run("REGISTER gone", "PUT gone unique");
         backUp();
         byte[] damaged = Files.readAllBytes(pack(1));
         Arrays.fill(damaged, 0, 36, (byte) 0);
         damaged[damaged.length - 1] ^= 1;
         Files.write(pack(1), damaged);
-        cluster.run("DELETE gone");
+        source.run("DELETE gone");
         backUp();
 
         cli("snapshot prune %s --keep-last 2 --yes").succeeded();
@@ -284,13 +256,13 @@ final class BackupSnapshotsTest {
 
     @Test
     void keepAllTurnsRetentionOffInEveryPartition() {
-        cluster.run("KEEP t age=86400000", "PARTS t 2");
+        source.run("KEEP t age=86400000", "PARTS t 2");
         backUp();
 
         cli("restore %s --keep-all").failedWith(2);
         cli("restore %s --topic t --as u --keep-all").succeeded();
 
-        cluster.run("KEEP t everything");
+        source.run("KEEP t everything");
         for (String partition : List.of("@0", "@1")) {
             assertThat(state("u" + partition).getValue("retention"))
                     .isNotNull()
@@ -301,7 +273,7 @@ final class BackupSnapshotsTest {
     @Test
     void laterRunComparesOnlyTheEndOfASegmentUnlessItRepairs() throws IOException {
         for (int run = 0; run < 6; run++) {
-            cluster.run("PUT t entry" + run);
+            source.run("PUT t entry" + run);
             backUp();
         }
 
@@ -312,7 +284,7 @@ final class BackupSnapshotsTest {
     private int digestsOfSecondSegment(String command) throws IOException {
         var count = new AtomicInteger();
         CliResult result =
-                cluster.cli(
+                source.cli(
                         command + backup,
                         request -> {
                             count.addAndGet(request.contains("DIGEST t@0 2 ") ? 1 : 0);
@@ -336,7 +308,7 @@ final class BackupSnapshotsTest {
         cli("snapshot prune %s --keep-last 2 --yes").succeeded();
         cli("backup %s --verify").succeeded();
         cli("restore %s --snapshot 1 --topic t --as old").succeeded();
-        assertThat(cluster.ask("GET old")).isEqualTo("OK second");
+        assertThat(source.ask("GET old")).isEqualTo("OK second");
     }
 
     @Test
@@ -393,7 +365,7 @@ final class BackupSnapshotsTest {
         cli("restore %s --snapshot 1 --topic t --as old").succeeded();
         cli("snapshot prune %s --keep-last 1 --yes").succeeded();
         cli("restore %s --topic t --as new").succeeded();
-        assertThat(cluster.ask("GET new")).isEqualTo(cluster.ask("GET old")).isEqualTo("OK second");
+        assertThat(source.ask("GET new")).isEqualTo(source.ask("GET old")).isEqualTo("OK second");
     }
 
     @Test
@@ -444,8 +416,8 @@ final class BackupSnapshotsTest {
     private CliResult cli(String line) {
         String filled = line.formatted(backup);
         return line.startsWith("snapshot")
-                ? CliResult.of("127.0.0.1:" + cluster.node(1).clientPort(), filled, "")
-                : cluster.cli(filled);
+                ? CliResult.of("127.0.0.1:" + source.node(1).clientPort(), filled, "")
+                : source.cli(filled);
     }
 
     private List<Integer> snapshots() {
@@ -454,7 +426,7 @@ final class BackupSnapshotsTest {
     }
 
     private static JsonObject state(String topic) {
-        return new JsonObject(cluster.ask("STATE " + topic));
+        return new JsonObject(source.ask("STATE " + topic));
     }
 
     private Path pack(int number) {

@@ -14,39 +14,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * {@code walrus backup} and {@code walrus restore} with single nodes, and what can go wrong with
  * them.
  */
-class BackupTest {
-
-    private static BackupCluster source;
-
-    @TempDir Path dir;
-    private Path backup;
-
-    @BeforeAll
-    static void start(@TempDir Path data) throws IOException {
-        source = new BackupCluster(data, 1, draft -> draft.monitorMillis = 100);
-    }
-
-    @AfterAll
-    static void stop() {
-        source.close();
-    }
-
-    @BeforeEach
-    void createTopic() {
-        new JsonArray(source.ask("TOPICS")).forEach(topic -> source.run("DELETE " + topic));
-        source.run("REGISTER t", "PUT t first", "ROLL t", "PUT t second");
-        backup = dir.resolve("backup");
-    }
+class BackupTest extends BackupFixture {
 
     @Test
     void laterRunsCopyOnlyNewEntries() throws IOException {

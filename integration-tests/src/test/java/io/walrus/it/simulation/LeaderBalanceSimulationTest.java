@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import static io.walrus.it.simulation.BalanceRun.SEGMENT_ENTRIES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
@@ -10,15 +11,12 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.topic.NewTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
-import io.walrus.wal.Backend;
-import io.walrus.wal.FsyncPolicy;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -26,11 +24,10 @@ import org.junit.jupiter.api.Test;
 
 /** Who leads the partitions of each topic. {@code -Dwalrus.seed=N} varies the runs. */
 final class LeaderBalanceSimulationTest {
-    private static final int SEGMENT_ENTRIES = 4;
     private static final int SETTLE_MILLIS = 15_000;
 
     private final Timeline time = new Timeline(Long.getLong("walrus.seed", 1), Optional.empty());
-    private final Map<String, List<String>> written = new TreeMap<>();
+    private final BalanceRun balance = new BalanceRun(time);
 
     @Test
     void rolloversKeepATopicEven() {
@@ -166,33 +163,17 @@ final class LeaderBalanceSimulationTest {
 
     /** Runs the steps, and then reads everything back. Zones raise the feature level to 8. */
     private void run(int nodes, Setup.Rebalancing rebalancing, int zones, Consumer<Clients> steps) {
-        ProductionLog.diverted(
-                () -> {
-                    ProductionLog.follow(time);
-                    var setup =
-                            new Setup(
-                                    nodes,
-                                    FsyncPolicy.each(),
-                                    Backend.MAPPED,
-                                    SEGMENT_ENTRIES,
-                                    Setup.Risk.NONE,
-                                    rebalancing,
-                                    zones);
-                    var clients = new Clients(new Cluster(time, setup));
+        balance.play(
+                nodes,
+                Setup.REPLICAS,
+                rebalancing,
+                zones,
+                clients -> {
                     clients.cluster.growTo(nodes);
                     new Convergence(clients.cluster).await();
                     time.runFor(3_000);
                     steps.accept(clients);
-                    written.forEach(
-                            (topic, entries) ->
-                                    assertThat(
-                                                    new TopicClients(clients, topic)
-                                                            .readAll(clients.cluster.machine(1)))
-                                            .extracting(entry -> entry.value())
-                                            .isEqualTo(entries));
-                    return nodes;
                 });
-        assertThat(time.failures()).isEmpty();
     }
 
     private void create(Cluster cluster, String topic, int partitions, List<Placement> assigned) {
@@ -221,7 +202,7 @@ final class LeaderBalanceSimulationTest {
         for (int i = 0; i < count; i++) {
             List<Future<Reply>> replies = new ArrayList<>();
             for (String name : partitions) {
-                List<String> entries = written.computeIfAbsent(name, none -> new ArrayList<>());
+                List<String> entries = balance.entriesOf(name);
                 String entry = name + " " + entries.size();
                 entries.add(entry);
                 replies.add(

@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import static io.walrus.it.simulation.BalanceRun.SEGMENT_ENTRIES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
@@ -12,8 +13,6 @@ import io.walrus.metadata.Zones;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
-import io.walrus.wal.Backend;
-import io.walrus.wal.FsyncPolicy;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.Test;
  * varies the runs.
  */
 final class RebalancingSimulationTest {
-    private static final int SEGMENT_ENTRIES = 4;
     private static final int SETTLE_MILLIS_MAX = 240_000;
 
     private final Timeline time =
@@ -43,7 +41,7 @@ final class RebalancingSimulationTest {
                     Boolean.getBoolean("walrus.trace")
                             ? Optional.of(System.out::println)
                             : Optional.empty());
-    private final Map<String, List<String>> written = new TreeMap<>();
+    private final BalanceRun balance = new BalanceRun(time);
 
     /** Every copy that a node was seen to hold. */
     private final Set<Map.Entry<Integer, StoredSegment>> everHeld = new HashSet<>();
@@ -291,35 +289,18 @@ final class RebalancingSimulationTest {
             Setup.Rebalancing rebalancing,
             int zones,
             Consumer<Clients> steps) {
-        ProductionLog.diverted(
-                () -> {
-                    ProductionLog.follow(time);
-                    var setup =
-                            new Setup(
-                                    nodes,
-                                    FsyncPolicy.each(),
-                                    Backend.MAPPED,
-                                    SEGMENT_ENTRIES,
-                                    Setup.Risk.NONE,
-                                    rebalancing,
-                                    zones);
-                    var clients = new Clients(new Cluster(time, setup, replicas));
+        balance.play(
+                nodes,
+                replicas,
+                rebalancing,
+                zones,
+                clients -> {
                     keepChecking(clients.cluster);
                     clients.cluster.consensus.whenApplied(
                             command ->
                                     ReplicaChecks.replicasAreOnDisk(command).ifPresent(time::fail));
                     steps.accept(clients);
-                    written.forEach(
-                            (topic, entries) ->
-                                    assertThat(
-                                                    new TopicClients(clients, topic)
-                                                            .readAll(clients.cluster.anyMachine()))
-                                            .extracting(entry -> entry.value())
-                                            .isEqualTo(entries));
-                    clients.cluster.awaitUnusedMemory();
-                    return nodes;
                 });
-        assertThat(time.failures()).isEmpty();
     }
 
     private void keepChecking(Cluster cluster) {
@@ -347,7 +328,7 @@ final class RebalancingSimulationTest {
         for (int i = 0; i < segments * SEGMENT_ENTRIES; i++) {
             List<Future<Reply>> replies = new ArrayList<>();
             for (String topic : names) {
-                List<String> entries = written.computeIfAbsent(topic, none -> new ArrayList<>());
+                List<String> entries = balance.entriesOf(topic);
                 String entry = "%s %0200d".formatted(topic, entries.size());
                 entries.add(entry);
                 replies.add(session.send(new Command.Append(topic, Buffer.buffer(entry))));
