@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntUnaryOperator;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.condition.OS;
 
@@ -235,7 +236,7 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
         wiped.add(id);
     }
 
-    /** ClusterProcesses come back on their ports. */
+    /** Members come back on their ports. */
     private static int freePort() throws IOException {
         return RaftMetadata.freePort("127.0.0.1");
     }
@@ -402,9 +403,10 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     }
 
     private int nodeOfPort(int port) {
+        LongPredicate isOwner = PortOwner.of(port);
         for (int id : ids()) {
             NodeUnderTest process = member(id).process;
-            if (process != null && PortOwner.owns(process.pid(), port)) {
+            if (process != null && isOwner.test(process.pid())) {
                 return id;
             }
         }

@@ -35,7 +35,13 @@ class HangingNodeTest {
     void readsFromAHangingNodeDoNotDelayRequestsToOthers() throws IOException {
         try (FaultyCluster cluster =
                 FaultyCluster.start(
-                        3, dir, Map.of("WALRUS_RPC_TIMEOUT_MS", Integer.toString(RPC_MILLIS)))) {
+                        3,
+                        dir,
+                        Map.of(
+                                "WALRUS_RPC_TIMEOUT_MS",
+                                Integer.toString(RPC_MILLIS),
+                                "WALRUS_REBALANCE_RATE",
+                                "0"))) {
             int hanging = 1 + leaderOfMetadata(cluster) % 3;
             int leader = 1 + hanging % 3;
             int asked = 1 + leader % 3;

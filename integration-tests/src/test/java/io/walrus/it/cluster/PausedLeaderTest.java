@@ -7,6 +7,8 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClient;
+import io.walrus.it.process.LoadedJar;
+import io.walrus.it.process.WalrusJar;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,45 +33,58 @@ class PausedLeaderTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path dir;
 
+    /** The scenarios share a cluster, because starting it takes longer than any of them. */
     @Test
-    void segmentsOfAPausedLeaderAreSealedWithoutARestart() throws IOException {
-        try (FaultyCluster cluster = start()) {
-            assertThat(cluster.ask(1, "FACTOR 1")).isEqualTo("OK");
-            int leader = pauseTheLeader(cluster);
-            cluster.resume(leader);
-            takeAll(cluster, leader, 0);
+    void clusterContinuesWhileALeaderIsPausedAndAfterwards() throws Exception {
+        try (var cluster = FaultyCluster.start(3, dir, Map.of("WALRUS_RPC_TIMEOUT_MS", "2000"))) {
+            checkEntriesAreReadFromOtherReplicas(cluster, "apples");
+            checkClientKeepsWriting(cluster, "pears");
+            checkOnlyReplicaIsSealedWithoutARestart(cluster, "plums");
             cluster.passed();
         }
     }
 
-    @Test
-    void entriesOfAPausedLeaderAreReadFromOtherReplicas() throws IOException {
-        try (FaultyCluster cluster = start()) {
-            int leader = pauseTheLeader(cluster);
-            int other = otherThan(leader);
-            await().atMost(WAIT).until(() -> cluster.ask(other, "GET pears").equals("OK 0"));
-            for (int i = 1; i < ENTRIES / 2; i++) {
-                assertThat(cluster.ask(other, "GET pears")).isEqualTo("OK " + i);
-            }
-            cluster.resume(leader);
-            takeAll(cluster, leader, ENTRIES / 2);
-            cluster.passed();
+    private static void checkEntriesAreReadFromOtherReplicas(FaultyCluster cluster, String topic)
+            throws IOException {
+        int leader = pauseTheLeader(cluster, topic);
+        int other = otherThan(leader);
+        await().atMost(WAIT).until(() -> cluster.ask(other, "GET " + topic).equals("OK 0"));
+        for (int i = 1; i < ENTRIES / 2; i++) {
+            assertThat(cluster.ask(other, "GET " + topic)).isEqualTo("OK " + i);
         }
+        resume(cluster, leader);
+        takeAll(cluster, topic, leader, ENTRIES / 2);
     }
 
-    private FaultyCluster start() throws IOException {
-        return FaultyCluster.start(3, dir, Map.of("WALRUS_RPC_TIMEOUT_MS", "2000"));
+    private static void checkOnlyReplicaIsSealedWithoutARestart(FaultyCluster cluster, String topic)
+            throws IOException {
+        assertThat(cluster.ask(1, "FACTOR 1")).isEqualTo("OK");
+        int leader = pauseTheLeader(cluster, topic);
+        resume(cluster, leader);
+        takeAll(cluster, topic, leader, 0);
+    }
+
+    private static void resume(FaultyCluster cluster, int node) throws IOException {
+        cluster.resume(node);
+        String address = "127.0.0.1:" + cluster.clientPort(node);
+        await().atMost(WAIT)
+                .until(
+                        () ->
+                                LoadedJar.run(
+                                        WalrusJar.path(), "cluster", "health", "--addr", address),
+                        health -> health.exitCode() == 0);
     }
 
     /** Puts entries, and waits until another node leads. */
-    private static int pauseTheLeader(FaultyCluster cluster) throws IOException {
-        cluster.ask(1, "REGISTER pears");
+    private static int pauseTheLeader(FaultyCluster cluster, String topic) throws IOException {
+        cluster.ask(1, "REGISTER " + topic);
         for (int i = 0; i < ENTRIES; i++) {
-            assertThat(cluster.ask(1, "PUT pears " + i)).isEqualTo("OK");
+            assertThat(cluster.ask(1, "PUT " + topic + " " + i)).isEqualTo("OK");
         }
-        int leader = leaderAsSeenBy(cluster, 1);
+        int leader = leaderAsSeenBy(cluster, topic, 1);
         cluster.pause(leader);
-        await().atMost(WAIT).until(() -> leaderAsSeenBy(cluster, otherThan(leader)) != leader);
+        await().atMost(WAIT)
+                .until(() -> leaderAsSeenBy(cluster, topic, otherThan(leader)) != leader);
         return leader;
     }
 
@@ -78,45 +93,46 @@ class PausedLeaderTest {
     }
 
     /** The rest, and one more that is put where the entries were before. */
-    private static void takeAll(FaultyCluster cluster, int leader, int from) throws IOException {
+    private static void takeAll(FaultyCluster cluster, String topic, int leader, int from)
+            throws IOException {
         int other = otherThan(leader);
-        await().atMost(WAIT).until(() -> cluster.ask(other, "GET pears").equals("OK " + from));
+        await().atMost(WAIT).until(() -> cluster.ask(other, "GET " + topic).equals("OK " + from));
         for (int i = from + 1; i < ENTRIES; i++) {
-            assertThat(cluster.ask(1 + i % 3, "GET pears")).isEqualTo("OK " + i);
+            assertThat(cluster.ask(1 + i % 3, "GET " + topic)).isEqualTo("OK " + i);
         }
-        assertThat(cluster.ask(leader, "PUT pears later")).isEqualTo("OK");
-        assertThat(cluster.ask(other, "GET pears")).isEqualTo("OK later");
+        assertThat(cluster.ask(leader, "PUT " + topic + " later")).isEqualTo("OK");
+        assertThat(cluster.ask(other, "GET " + topic)).isEqualTo("OK later");
     }
 
-    @Test
-    void aClientWritesOnWhileItsLeaderHangs() throws Exception {
+    private static void checkClientKeepsWriting(FaultyCluster cluster, String topic)
+            throws Exception {
         Vertx vertx = Vertx.vertx();
-        try (FaultyCluster cluster = FaultyCluster.start(3, dir, Map.of())) {
+        try {
             WalrusClient client = cluster.client(vertx, TIMEOUT_MILLIS);
-            cluster.ask(1, "REGISTER pears");
-            client.blocking().append("pears", Buffer.buffer("first"));
-            int leader = leaderAsSeenBy(cluster, 1);
+            cluster.ask(1, "REGISTER " + topic);
+            client.blocking().append(topic, Buffer.buffer("first"));
+            int leader = leaderAsSeenBy(cluster, topic, 1);
             cluster.pause(leader);
             var acked = new AtomicInteger();
             await().atMost(WAIT)
                     .until(
                             () -> {
-                                client.append("pears", Buffer.buffer("more"))
+                                client.append(topic, Buffer.buffer("more"))
                                         .onSuccess(place -> acked.incrementAndGet());
                                 return acked.get() > 0;
                             });
-            cluster.resume(leader);
+            resume(cluster, leader);
             client.close()
                     .toCompletionStage()
                     .toCompletableFuture()
                     .get(WAIT.toSeconds(), TimeUnit.SECONDS);
-            cluster.passed();
         } finally {
             vertx.close().toCompletionStage().toCompletableFuture().join();
         }
     }
 
-    private static int leaderAsSeenBy(FaultyCluster cluster, int node) throws IOException {
-        return new JsonObject(cluster.ask(node, "STATE pears")).getInteger("leader_node");
+    private static int leaderAsSeenBy(FaultyCluster cluster, String topic, int node)
+            throws IOException {
+        return new JsonObject(cluster.ask(node, "STATE " + topic)).getInteger("leader_node");
     }
 }

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongPredicate;
 
 /** Which process a connection's local port belongs to, as Linux tells it under {@code /proc}. */
 final class PortOwner {
@@ -15,9 +16,10 @@ final class PortOwner {
 
     private PortOwner() {}
 
-    /** Whether that process has a socket with that local port. */
-    static boolean owns(long pid, int port) {
-        return inodeOf(port).map(inode -> holds(pid, "socket:[" + inode + "]")).orElse(false);
+    /** Returns a test of whether the process with a given id has a socket with that local port. */
+    static LongPredicate of(int port) {
+        Optional<String> link = inodeOf(port).map(inode -> "socket:[" + inode + "]");
+        return pid -> link.isPresent() && holds(pid, link.get());
     }
 
     private static Optional<String> inodeOf(int port) {

@@ -26,6 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>Every append that completed is there once and in order, at the place that its client was told;
  * one that failed says whether it may be there.
+ *
+ * <p>The failing node also coordinates a group that is ordered by key. No worker may get an entry
+ * before the earlier entries of its key are done.
  */
 @Tag("exhaustive")
 @Tag("slow")
@@ -34,7 +37,8 @@ class StoredOnceUnderFaultsTest {
     private static final Duration WAIT = Duration.ofSeconds(90);
     private static final int PATIENT_MILLIS = 300_000;
     private static final int IMPATIENT_MILLIS = 700;
-    private static final long PAUSE_NANOS = 5_000_000;
+    private static final long PAUSE_NANOS = 20_000_000;
+    private static final int KEYS = 20;
     private static final int SEGMENT_ENTRIES = 50;
 
     private static final int ENOUGH = SEGMENT_ENTRIES;
@@ -57,28 +61,39 @@ class StoredOnceUnderFaultsTest {
             for (String topic : TOPICS) {
                 await().atMost(WAIT).until(() -> cluster.ask(1, "REGISTER " + topic).equals("OK"));
             }
-            try (RecordedClients others = new RecordedClients(cluster, recorder, TOPICS);
+            try (RecordedClients others = new RecordedClients(cluster, recorder, TOPICS, KEYS);
+                    var workers =
+                            new RecordedWorkers(
+                                    cluster, recorder, TOPICS.subList(0, 1), others::newClient);
                     IdempotentClient patient = load(cluster, others, PATIENT_MILLIS);
                     IdempotentClient impatient = load(cluster, others, IMPATIENT_MILLIS)) {
+                workers.start(1);
                 patient.start(TOPICS, others::newClient);
                 impatient.start(TOPICS, others::newClient);
                 awaitMore(patient);
-                int killed = leader(cluster);
+                awaitMore(workers);
+                int killed = coordinatorThatLeads(cluster);
                 cluster.kill(killed);
                 goRound(cluster, others, otherThan(killed));
+                awaitMore(workers);
                 cluster.launch(killed);
                 cluster.awaitReady(killed);
                 awaitMore(patient);
-                int paused = leader(cluster);
+                awaitMore(workers);
+                int paused = coordinatorThatLeads(cluster);
                 cluster.pause(paused);
                 goRound(cluster, others, otherThan(paused));
+                awaitMore(workers);
                 cluster.resume(paused);
                 awaitMore(patient);
+                awaitMore(workers);
                 impatient.end();
                 patient.end();
                 assertThat(patient.open()).as("left open though the node is back").isZero();
                 awaitAllSealed(cluster);
+                workers.end();
                 others.finish();
+                workers.finish();
             }
             assertThat(HistoryChecker.check(recorder.history())).isEmpty();
             cluster.passed();
@@ -100,6 +115,11 @@ class StoredOnceUnderFaultsTest {
             int before = load.acked(topic);
             await().atMost(WAIT).until(() -> load.acked(topic) >= before + ENOUGH);
         }
+    }
+
+    private static void awaitMore(RecordedWorkers workers) {
+        int before = workers.done();
+        await().atMost(WAIT).until(() -> workers.done() >= before + ENOUGH);
     }
 
     /** Writes through a node that is well until each topic has passed the one that is away. */
@@ -151,7 +171,25 @@ class StoredOnceUnderFaultsTest {
         }
     }
 
-    private static int leader(FaultyCluster cluster) throws IOException {
-        return new JsonObject(cluster.ask(1, "STATE " + TOPICS.get(0))).getInteger("leader_node");
+    /** Waits until the group's coordinator also leads one of the topics, whose leaders rotate. */
+    private static int coordinatorThatLeads(FaultyCluster cluster) throws IOException {
+        long id = new JsonObject(cluster.ask(1, "STATE " + TOPICS.get(0))).getLong("topic_id");
+        String groupTopic = "__group." + id + "." + RecordedWorkers.GROUP;
+        return await().atMost(WAIT)
+                .until(
+                        () -> {
+                            int coordinator = leader(cluster, groupTopic);
+                            for (String topic : TOPICS) {
+                                if (leader(cluster, topic) == coordinator) {
+                                    return coordinator;
+                                }
+                            }
+                            return 0;
+                        },
+                        node -> node != 0);
+    }
+
+    private static int leader(FaultyCluster cluster, String topic) throws IOException {
+        return new JsonObject(cluster.ask(1, "STATE " + topic)).getInteger("leader_node");
     }
 }

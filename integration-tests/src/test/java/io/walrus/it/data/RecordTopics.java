@@ -55,11 +55,11 @@ final class RecordTopics implements AutoCloseable {
     private static final Instant FUTURE = Instant.parse("2200-01-01T00:00:00Z");
 
     private final Vertx vertx = Vertx.vertx();
-    private final ClusterProcesses members;
+    private final FixedCluster members;
     private final WalrusClient client;
     private final KafkaClients kafka;
 
-    RecordTopics(ClusterProcesses members) {
+    RecordTopics(FixedCluster members) {
         this.members = members;
         this.client =
                 WalrusClient.create(

@@ -46,7 +46,7 @@ class ReleasedNodesTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path dir;
 
-    private ClusterProcesses members;
+    private FixedCluster members;
     private int asked;
 
     @ParameterizedTest
@@ -70,7 +70,7 @@ class ReleasedNodesTest {
     void backupIsRestored() throws Exception {
         AcknowledgedEntries promised = promisedBy("0abdb27/three-nodes-killed");
         unpack(BACKUP);
-        try (ClusterProcesses started = ClusterProcesses.start(dir, 1, RecordTopics::nodeFlags)) {
+        try (FixedCluster started = FixedCluster.embed(dir, 1, RecordTopics::nodeFlags)) {
             members = started;
             members.run("restore", dir.resolve("backup").toString());
             findEverything(promised);
@@ -83,7 +83,7 @@ class ReleasedNodesTest {
         boolean hasRecords = !promised.recordTopics().isEmpty();
         IntFunction<List<String>> flags = hasRecords ? RecordTopics::nodeFlags : id -> List.of();
         Map<String, Map<String, String>> entries = entriesOf(promised);
-        try (ClusterProcesses started = ClusterProcesses.start(dir, promised.members(), flags)) {
+        try (FixedCluster started = FixedCluster.embed(dir, promised.members(), flags)) {
             members = started;
             findEverything(promised);
             checkEntries(entries);
@@ -98,7 +98,7 @@ class ReleasedNodesTest {
             }
             members.stop();
         }
-        try (ClusterProcesses again = ClusterProcesses.start(dir, promised.members(), flags)) {
+        try (FixedCluster again = FixedCluster.embed(dir, promised.members(), flags)) {
             members = again;
             checkTopics(promised);
             checkEntries(entries);
@@ -241,7 +241,7 @@ class ReleasedNodesTest {
     /** Sent again as a client does that has lost the reply: its segment, then where it went. */
     private void checkStoredOnce(Numbered append) throws IOException {
         String reply = members.ask(asked++, append.append());
-        assertThat(reply.startsWith(ClusterProcesses.NO_LEADER) ? ask(append.find()) : reply)
+        assertThat(reply.startsWith(FixedCluster.NO_LEADER) ? ask(append.find()) : reply)
                 .as("%s again", append)
                 .isEqualTo("OK " + append.place());
     }

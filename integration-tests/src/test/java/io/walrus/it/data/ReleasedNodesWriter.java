@@ -46,7 +46,7 @@ final class ReleasedNodesWriter {
     private static final Duration WAIT = Duration.ofSeconds(90);
 
     private final Path dir;
-    private final ClusterProcesses members;
+    private final FixedCluster members;
     private final Map<String, Topic> topics = new LinkedHashMap<>();
     private final List<Numbered> numbered = new ArrayList<>();
     private final List<Group> groups = new ArrayList<>();
@@ -54,7 +54,7 @@ final class ReleasedNodesWriter {
     private final Map<String, Integer> replicas = new TreeMap<>();
     private int asked;
 
-    private ReleasedNodesWriter(Path dir, ClusterProcesses members) {
+    private ReleasedNodesWriter(Path dir, FixedCluster members) {
         this.dir = dir;
         this.members = members;
     }
@@ -63,8 +63,7 @@ final class ReleasedNodesWriter {
         Path to = Files.createDirectories(Path.of(args[0]));
         Path dir = Files.createTempDirectory("released-nodes");
         Path backup = Files.createTempDirectory("released-backup");
-        try (ClusterProcesses members =
-                        ClusterProcesses.start(dir, NODES, RecordTopics::nodeFlags);
+        try (FixedCluster members = FixedCluster.start(dir, NODES, RecordTopics::nodeFlags);
                 var records = new RecordTopics(members)) {
             var writer = new ReleasedNodesWriter(dir, members);
             writer.writeAll();
@@ -84,8 +83,7 @@ final class ReleasedNodesWriter {
         pack(dir, to.resolve("three-nodes-killed.zip"));
         pack(backup, to.resolve("backup.zip"));
 
-        try (ClusterProcesses members =
-                ClusterProcesses.start(dir, NODES, RecordTopics::nodeFlags)) {
+        try (FixedCluster members = FixedCluster.start(dir, NODES, RecordTopics::nodeFlags)) {
             Path snapshot =
                     new ReleasedNodesWriter(dir, members).moveCursorsUntilThereIsASnapshot();
             // The first line is the header with the checksum.
@@ -333,7 +331,7 @@ final class ReleasedNodesWriter {
             if (reply.startsWith("OK ")) {
                 return append.at(reply.substring("OK ".length()));
             }
-            if (!reply.startsWith(ClusterProcesses.NO_LEADER)) {
+            if (!reply.startsWith(FixedCluster.NO_LEADER)) {
                 throw new IOException("expected a place for " + append + ", got " + reply);
             }
         }

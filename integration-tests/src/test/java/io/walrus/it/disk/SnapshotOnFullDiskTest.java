@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * ClusterProcesses of the metadata whose disk has no space for a snapshot, their own or one that
- * they receive: they stay members, and continue when there is space.
+ * Members of the metadata whose disk has no space for a snapshot, their own or one that they
+ * receive: they stay members, and continue when there is space.
  */
 @Tag("slow")
 class SnapshotOnFullDiskTest {

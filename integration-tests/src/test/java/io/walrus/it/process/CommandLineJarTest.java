@@ -35,22 +35,35 @@ class CommandLineJarTest {
     }
 
     private static WalrusJar.Result walrus(byte[] stdin, String... args) {
+        return LoadedJar.run(WalrusJar.path(), stdin, atNode(args));
+    }
+
+    private static WalrusJar.Result process(String... args) {
+        return process(new byte[0], args);
+    }
+
+    /** Runs the command in a JVM of its own, to test its real streams and its exit code. */
+    private static WalrusJar.Result process(byte[] stdin, String... args) {
+        return WalrusJar.run(stdin, Map.of(), atNode(args));
+    }
+
+    private static String[] atNode(String... args) {
         var all = new java.util.ArrayList<String>();
         all.add("--addr");
         all.add(node.address());
         all.addAll(java.util.List.of(args));
-        return WalrusJar.run(stdin, Map.of(), all.toArray(String[]::new));
+        return all.toArray(String[]::new);
     }
 
     @Test
     void onePutAndOneGetWithNothingButDataOnStandardOutput() {
         assertThat(walrus("register", "one").exitCode()).isZero();
-        WalrusJar.Result put = walrus("put", "one", "hello world");
+        WalrusJar.Result put = process("put", "one", "hello world");
         assertThat(put.exitCode()).as(put.err()).isZero();
-        WalrusJar.Result get = walrus("get", "one");
+        WalrusJar.Result get = process("get", "one");
         assertThat(get.exitCode()).isZero();
         assertThat(get.out()).isEqualTo("hello world\n");
-        WalrusJar.Result empty = walrus("get", "one");
+        WalrusJar.Result empty = process("get", "one");
         assertThat(empty.exitCode()).isZero();
         assertThat(empty.out()).isEmpty();
         assertThat(empty.err()).isNotEmpty();
@@ -60,11 +73,11 @@ class CommandLineJarTest {
     void linesOfStandardInputComeBackByteForByte() {
         walrus("register", "lines");
         byte[] lines = "one\r\n\n  three \nÄ\u0000\nlast without an end".getBytes(UTF_8);
-        WalrusJar.Result put = walrus(lines, "put", "lines", "--raw", "-");
+        WalrusJar.Result put = process(lines, "put", "lines", "--raw", "-");
         assertThat(put.exitCode()).as(put.err()).isZero();
         assertThat(walrus("tail", "lines", "-n", "2").outBytes())
                 .isEqualTo("Ä\u0000\nlast without an end\n".getBytes(UTF_8));
-        WalrusJar.Result get = walrus("get", "lines", "-n", "5");
+        WalrusJar.Result get = process("get", "lines", "-n", "5");
         assertThat(get.outBytes())
                 .isEqualTo("one\r\n\n  three \nÄ\u0000\nlast without an end\n".getBytes(UTF_8));
     }
@@ -146,10 +159,10 @@ class CommandLineJarTest {
 
     @Test
     void exitCodesTellServerErrorUsageAndConnection() {
-        WalrusJar.Result refused = walrus("put", "nowhere", "x");
+        WalrusJar.Result refused = process("put", "nowhere", "x");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.err()).contains("unknown topic");
-        WalrusJar.Result usage = walrus("put");
+        WalrusJar.Result usage = process("put");
         assertThat(usage.exitCode()).isEqualTo(2);
         WalrusJar.Result unreachable = WalrusJar.run("--addr", "127.0.0.1:1", "get", "x");
         assertThat(unreachable.exitCode()).isEqualTo(3);
@@ -164,8 +177,8 @@ class CommandLineJarTest {
 
     @Test
     void helpAndVersionGoToStandardOutput() {
-        assertThat(walrus("--help").out()).contains("put").contains("node").contains("demo");
-        assertThat(walrus("--version").out()).contains("0.3.0");
+        assertThat(process("--help").out()).contains("put").contains("node").contains("demo");
+        assertThat(process("--version").out()).contains("0.3.0");
         assertThat(walrus("put", "--help").out()).contains("--file");
     }
 }

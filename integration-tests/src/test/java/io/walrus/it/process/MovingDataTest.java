@@ -45,7 +45,7 @@ class MovingDataTest {
 
     private static WalrusJar.Result walrus(byte[] stdin, String... args) {
         WalrusJar.Result result =
-                WalrusJar.run(stdin, Map.of(), atNode(args).toArray(String[]::new));
+                LoadedJar.run(WalrusJar.path(), stdin, atNode(args).toArray(String[]::new));
         assertThat(result.exitCode()).as(result.err()).isZero();
         return result;
     }

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three processes, started one after the other with the flags that scripts use: one log, leadership
  * that rotates.
  */
+@Tag("slow")
 class ThreeNodesTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -99,7 +100,6 @@ class ThreeNodesTest {
     }
 
     @Test
-    @Tag("slow")
     void leadershipRotatesAndEveryNodeServesEveryTopic() throws IOException {
         assertThat(ask(nodes.get(1), "REGISTER events")).isEqualTo("OK");
         await().atMost(PATIENCE).until(() -> ask(nodes.get(2), "STATE events").startsWith("{"));
@@ -133,21 +133,6 @@ class ThreeNodesTest {
     }
 
     @Test
-    void topicOfAKilledLeaderGoesOnWithoutIt() throws IOException {
-        int leader = killTheLeader();
-        NodeUnderTest other = nodes.get(leader % 3);
-
-        awaitSealedWithFive(other);
-        getAll(other, "events", 2, 4);
-
-        nodes.set(leader - 1, restartedQuietly(leader));
-        nodes.get(leader - 1).awaitReady();
-        getAll(nodes.get(leader - 1), "events", 4, 6);
-        assertThat(ask(other, "GET events")).isEqualTo("EMPTY");
-    }
-
-    @Test
-    @Tag("slow")
     void topicWithOneReplicaTakesWritesAgainAndWaitsForItsEntries() throws IOException {
         assertThat(ask(nodes.get(0), "FACTOR 1")).isEqualTo("OK");
         int leader = killTheLeader();

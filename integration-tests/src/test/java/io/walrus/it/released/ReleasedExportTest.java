@@ -18,6 +18,8 @@ import io.walrus.client.WalrusClientOptions;
 import io.walrus.client.bus.DurableEventBus;
 import io.walrus.client.bus.DurableEventBusOptions;
 import io.walrus.client.bus.DurableMessage;
+import io.walrus.it.process.LoadedJar;
+import io.walrus.it.process.WalrusJar;
 import io.walrus.node.junit.WalrusExtension;
 import java.io.IOException;
 import java.io.InputStream;
@@ -173,7 +175,7 @@ class ReleasedExportTest {
     private static String walrus(String... words) throws IOException {
         var args = new ArrayList<String>(List.of("--addr", WALRUS.addresses()));
         args.addAll(List.of(words));
-        JarCommand run = JarCommand.run(args);
+        WalrusJar.Result run = LoadedJar.run(WalrusJar.path(), args.toArray(String[]::new));
         assertThat(run.exitCode()).as(run.err()).isZero();
         return run.out();
     }

@@ -2,12 +2,16 @@ package io.walrus.it.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.it.process.LoadedJar;
+import io.walrus.it.process.WalrusJar;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +26,10 @@ class ReleasedSessionTest {
     private static final String PROMPT = "$ walrus ";
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
     private static final Pattern EXIT = Pattern.compile("\\(exit (\\d+)\\)\n");
+
+    /** The node's own commands, and a few client commands to cover the launcher. */
+    private static final Set<String> NEED_A_PROCESS =
+            Set.of("node", "token", "wal", "--version", "register", "fetch");
 
     @TempDir private Path dir;
 
@@ -55,7 +63,16 @@ class ReleasedSessionTest {
             args.add(word.group(1) != null ? word.group(1) : word.group(2));
         }
         String input = parts.length > 1 ? parts[1].replace("\\n", "\n") + "\n" : "";
-        return JarCommand.run(Map.of(), input, args);
+        String command = parts[0].split(" ", 2)[0];
+        if (NEED_A_PROCESS.contains(command)) {
+            return JarCommand.run(Map.of(), input, args);
+        }
+        WalrusJar.Result result =
+                LoadedJar.run(
+                        WalrusJar.path(),
+                        input.getBytes(StandardCharsets.UTF_8),
+                        args.toArray(String[]::new));
+        return new JarCommand(result.exitCode(), result.out(), result.err());
     }
 
     private static String fault(String expected, JarCommand run) {

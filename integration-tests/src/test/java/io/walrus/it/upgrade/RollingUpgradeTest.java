@@ -23,6 +23,7 @@ import io.walrus.it.history.Operation.PutAnswer;
 import io.walrus.it.history.Place;
 import io.walrus.it.history.Violation;
 import io.walrus.it.kafka.KafkaClients;
+import io.walrus.it.process.LoadedJar;
 import io.walrus.it.process.NodesUnderTest;
 import io.walrus.it.process.WalrusJar;
 import io.walrus.it.released.Release;
@@ -379,7 +380,7 @@ class RollingUpgradeTest {
     }
 
     private boolean isHealthy(Path jar) {
-        return WalrusJar.run(jar, "cluster", "health", "--addr", addresses()).exitCode() == 0;
+        return LoadedJar.run(jar, "cluster", "health", "--addr", addresses()).exitCode() == 0;
     }
 
     /** Whoever led a segment has said how many entries it has, and every node knows. */
@@ -444,7 +445,7 @@ class RollingUpgradeTest {
     private void run(Path jar, String... words) {
         var args = new ArrayList<String>(List.of(words));
         args.addAll(List.of("--addr", addresses()));
-        WalrusJar.Result result = WalrusJar.run(jar, args.toArray(String[]::new));
+        WalrusJar.Result result = LoadedJar.run(jar, args.toArray(String[]::new));
         assertThat(result.exitCode()).as(result.err()).isZero();
     }
 
@@ -481,7 +482,7 @@ class RollingUpgradeTest {
     }
 
     private WalrusJar.Result tail(Path jar, String topic) {
-        return WalrusJar.run(
+        return LoadedJar.run(
                 jar,
                 "tail",
                 topic,

@@ -1,5 +1,6 @@
 package io.walrus.it.data;
 
+import io.walrus.it.process.LoadedJar;
 import io.walrus.it.process.NodeUnderTest;
 import io.walrus.it.process.NodesUnderTest;
 import io.walrus.it.process.WalrusJar;
@@ -12,17 +13,20 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
- * All nodes of a cluster, as processes, below one directory. Their addresses for each other are in
- * their files, so they are the same wherever the files are opened: of a part of the loopback
- * network that nothing else uses, and in use by one test of this machine at a time.
+ * All nodes of a cluster, below one directory. Their addresses for each other are in their files,
+ * so they are the same wherever the files are opened: of a part of the loopback network that
+ * nothing else uses, and in use by one test of this machine at a time.
  */
-final class ClusterProcesses implements AutoCloseable {
+final class FixedCluster implements AutoCloseable {
 
     /** How a reply begins that says: nothing was stored, try again. */
     static final String NO_LEADER = "ERR NO_LEADER";
@@ -33,38 +37,70 @@ final class ClusterProcesses implements AutoCloseable {
             NodesUnderTest.smallSegments(10, 20_000);
 
     private final FileChannel turn;
-    private final List<NodeUnderTest> nodes = new ArrayList<>();
+    private final List<Member> nodes = new ArrayList<>();
     private final List<Wire> wires = new ArrayList<>();
 
-    private ClusterProcesses(FileChannel turn) {
+    private FixedCluster(FileChannel turn) {
         this.turn = turn;
     }
 
     /**
-     * Starts them, in empty directories or in used ones, and waits until they serve.
+     * Starts processes, in empty directories or in used ones, and waits until they serve.
      *
      * @param moreFlags further flags by node id
      */
-    static ClusterProcesses start(Path dir, int count, IntFunction<List<String>> moreFlags)
+    static FixedCluster start(Path dir, int count, IntFunction<List<String>> moreFlags)
+            throws IOException {
+        return start(
+                dir,
+                count,
+                id -> {
+                    List<String> flags = new ArrayList<>(moreFlags.apply(id));
+                    flags.addAll(
+                            List.of("--log-file", dir.resolve("node" + id + ".txt").toString()));
+                    return flags;
+                },
+                flags -> new Member.OfProcess(NodeUnderTest.launch(SMALL_SEGMENTS, flags)));
+    }
+
+    /** As {@link #start}, with today's nodes in this JVM. */
+    static FixedCluster embed(Path dir, int count, IntFunction<List<String>> moreFlags)
+            throws IOException {
+        return start(
+                dir,
+                count,
+                moreFlags,
+                flags -> {
+                    SMALL_SEGMENTS.forEach(
+                            (variable, value) -> flags.addAll(List.of(variable, value)));
+                    return Member.Embedded.launch(flags);
+                });
+    }
+
+    private static FixedCluster start(
+            Path dir,
+            int count,
+            IntFunction<List<String>> moreFlags,
+            Function<List<String>, Member> launcher)
             throws IOException {
         FileChannel turn =
                 FileChannel.open(
                         Path.of(System.getProperty("java.io.tmpdir"), "walrus-members.lock"),
                         StandardOpenOption.CREATE,
                         StandardOpenOption.WRITE);
-        var members = new ClusterProcesses(turn);
+        var members = new FixedCluster(turn);
         try {
             turn.lock();
             boolean isNew = !Files.exists(dir.resolve("node1"));
             for (int id = 1; id <= count; id++) {
                 List<String> flags = flags(dir, id, count, isNew);
                 flags.addAll(moreFlags.apply(id));
-                members.nodes.add(NodeUnderTest.launch(SMALL_SEGMENTS, flags));
+                members.nodes.add(launcher.apply(flags));
                 if (isNew) {
                     members.nodes.get(id - 1).awaitReady();
                 }
             }
-            for (NodeUnderTest node : members.nodes) {
+            for (Member node : members.nodes) {
                 node.awaitReady();
                 members.wires.add(new Wire(node.clientPort()));
             }
@@ -79,7 +115,6 @@ final class ClusterProcesses implements AutoCloseable {
         var flags = new ArrayList<String>();
         flags.addAll(List.of("--node-id", Integer.toString(id)));
         flags.addAll(List.of("--data-dir", dir.resolve("node" + id).toString()));
-        flags.addAll(List.of("--log-file", dir.resolve("node" + id + ".txt").toString()));
         flags.addAll(List.of("--client-port", "0"));
         flags.addAll(List.of("--raft-host", host(id, count)));
         flags.addAll(List.of("--raft-port", Integer.toString(RAFT_PORT)));
@@ -107,7 +142,7 @@ final class ClusterProcesses implements AutoCloseable {
     void run(String... words) throws IOException {
         var args = new ArrayList<String>(List.of("--addr", String.join(",", addresses())));
         args.addAll(List.of(words));
-        WalrusJar.Result result = WalrusJar.run(WalrusJar.path(), args.toArray(String[]::new));
+        WalrusJar.Result result = LoadedJar.run(WalrusJar.path(), args.toArray(String[]::new));
         if (result.exitCode() != 0) {
             throw new IOException(
                     "expected exit code 0 from %s, got %d: %s"
@@ -165,21 +200,28 @@ final class ClusterProcesses implements AutoCloseable {
     }
 
     void kill() {
-        nodes.forEach(NodeUnderTest::kill);
+        endAll(Member::kill);
     }
 
-    /** Kills the node with the highest id, and sends no more requests to it. */
+    /** Ends the node with the highest id, and sends no more requests to it. */
     void killOne() throws IOException {
         wires.remove(wires.size() - 1).close();
-        nodes.get(wires.size()).kill();
+        nodes.remove(wires.size()).kill();
     }
 
-    /** SIGTERM to all of them at once. */
-    List<Integer> stop() {
-        return IntStream.range(0, nodes.size())
-                .parallel()
-                .mapToObj(at -> nodes.get(at).terminate())
-                .toList();
+    void stop() {
+        endAll(Member::stop);
+    }
+
+    /** Ends them all at once, so that none waits to hand over to another. */
+    private void endAll(Consumer<Member> end) {
+        Executor threads = task -> new Thread(task, "end-member").start();
+        List<CompletableFuture<Void>> ends =
+                nodes.stream()
+                        .map(node -> CompletableFuture.runAsync(() -> end.accept(node), threads))
+                        .toList();
+        nodes.clear();
+        ends.forEach(CompletableFuture::join);
     }
 
     @Override

@@ -1,0 +1,114 @@
+package io.walrus.it.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.net.MalformedURLException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * Runs the client commands of a runnable jar, of any version, in this JVM. The jar has its own
+ * class loader, so a command uses nothing from the tests' class path.
+ *
+ * <p>A new JVM takes more than a second of CPU time for each command. Use {@link WalrusJar} if the
+ * process itself matters, or for commands that belong to the node, such as {@code node} and {@code
+ * wal}.
+ */
+public final class LoadedJar {
+
+    private static final Map<Path, ClassLoader> LOADERS = new ConcurrentHashMap<>();
+
+    private LoadedJar() {}
+
+    /** Runs a command that needs no input. */
+    public static WalrusJar.Result run(Path jar, String... args) {
+        return run(jar, new byte[0], args);
+    }
+
+    public static WalrusJar.Result run(Path jar, byte[] stdin, String... args) {
+        var out = new ByteArrayOutputStream();
+        var err = new ByteArrayOutputStream();
+        Thread thread = Thread.currentThread();
+        ClassLoader before = thread.getContextClassLoader();
+        ClassLoader loader = LOADERS.computeIfAbsent(jar, LoadedJar::load);
+        // Vert.x finds its services through this loader.
+        thread.setContextClassLoader(loader);
+        try {
+            int exitCode = run(loader, streams(loader, stdin, out, err), args);
+            return new WalrusJar.Result(exitCode, out.toByteArray(), err.toString(UTF_8));
+        } catch (ReflectiveOperationException failed) {
+            throw new IllegalStateException("cannot run a command of " + jar, failed);
+        } finally {
+            thread.setContextClassLoader(before);
+        }
+    }
+
+    private static ClassLoader load(Path jar) {
+        // Java 17 looks for its random generators once, through the context class loader, and the
+        // jar's loader would not find them.
+        RandomGenerator.getDefault().nextInt();
+        try {
+            return new URLClassLoader(
+                    new URL[] {jar.toUri().toURL()}, ClassLoader.getPlatformClassLoader());
+        } catch (MalformedURLException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    /** Does what the jar's main class does, with methods that every release has. */
+    private static int run(ClassLoader loader, Object streams, String[] args)
+            throws ReflectiveOperationException {
+        Class<?> commandLine = loader.loadClass("io.walrus.cli.WalrusCommandLine");
+        var fast =
+                (OptionalInt)
+                        commandLine
+                                .getMethod("runPlain", streams.getClass(), String[].class)
+                                .invoke(null, streams, args);
+        if (fast.isPresent()) {
+            return fast.getAsInt();
+        }
+        Supplier<Object[]> noNodeCommands = () -> new Object[0];
+        return (int)
+                commandLine
+                        .getMethod("run", streams.getClass(), String[].class, Supplier.class)
+                        .invoke(null, streams, args, noNodeCommands);
+    }
+
+    private static Object streams(
+            ClassLoader loader, byte[] stdin, OutputStream out, OutputStream err)
+            throws ReflectiveOperationException {
+        return loader.loadClass("io.walrus.cli.CliStreams")
+                .getConstructor(
+                        InputStream.class,
+                        OutputStream.class,
+                        PrintStream.class,
+                        boolean.class,
+                        boolean.class,
+                        boolean.class,
+                        boolean.class,
+                        Charset.class,
+                        Path.class)
+                .newInstance(
+                        new ByteArrayInputStream(stdin),
+                        out,
+                        new PrintStream(err, true, UTF_8),
+                        false,
+                        false,
+                        false,
+                        false,
+                        UTF_8,
+                        Path.of("never-written"));
+    }
+}
