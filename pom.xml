@@ -105,6 +105,11 @@
       costs, which was half of the CPU. The profiles "thorough" and "soak" have it.
     -->
     <walrus.compiler>-XX:TieredStopAtLevel=1</walrus.compiler>
+    <!--
+      The JVM reserves only 48 MiB for compiled code if it runs without the optimizing compiler. Filling that space, or
+      outgrowing the initial metaspace, causes full collections.
+    -->
+    <surefire.spaces>-XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m</surefire.spaces>
     <!-- Every seed, bit and interleaving of the proofs: the profile "thorough". -->
     <walrus.thorough>false</walrus.thorough>
     <!-- Tests tagged "slow" run with the profiles "slow" and "thorough", and when -Dtest names them. -->
@@ -416,7 +421,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire.version}</version>
           <configuration>
-            <argLine>${surefire.jvm} ${walrus.compiler}</argLine>
+            <argLine>${surefire.jvm} ${surefire.spaces} ${walrus.compiler}</argLine>
             <!--
               Tests that wait run beside tests that use every core. What a test leaves open is counted in its own process.
             -->
@@ -433,6 +438,8 @@
               <walrus.thorough>${walrus.thorough}</walrus.thorough>
               <walrus.compiler>${walrus.compiler}</walrus.compiler>
               <maven.home>${maven.home}</maven.home>
+              <!-- Vert.x encrypts each TLS key into a key store in memory, by default with 10,000 rounds of PBKDF2. -->
+              <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
               <!-- No test takes the port of a node that a test in another process has stopped for a moment. -->
               <walrus.portRangePart>+${surefire.forkNumber}</walrus.portRangePart>
             </systemPropertyVariables>
@@ -535,15 +542,6 @@
             </googleJavaFormat>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format-check</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
       <!-- Other projects get POMs that do not need this parent. -->
       <plugin>
@@ -615,6 +613,14 @@
 
   <profiles>
     <profile>
+      <!-- Builds the jars without compiling the tests. -->
+      <id>quick</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
+    <profile>
       <id>slow</id>
       <activation>
         <property>
@@ -635,12 +641,26 @@
     </profile>
     <profile>
       <!--
-        Error Prone and NullAway on every source file that .mvn/lint-exempt.txt does not list. These files are compiled a
-        second time, against the classes of the normal build. Ant runs the compiler because it can read such a list.
+        The format check, and Error Prone and NullAway on every source file that .mvn/lint-exempt.txt does not list. These
+        files are compiled a second time, against the classes of the normal build. Ant runs the compiler because it can
+        read such a list.
       -->
       <id>lint</id>
       <build>
         <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format-check</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <artifactId>maven-antrun-plugin</artifactId>
             <version>3.1.0</version>

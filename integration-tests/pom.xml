@@ -121,6 +121,9 @@
       <!-- Other versions of our libraries, which HostClassPathTest puts on the class path of an application. -->
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
+        <configuration>
+          <skip>${skipTests}</skip>
+        </configuration>
         <executions>
           <execution>
             <id>host-libraries</id>

@@ -14,6 +14,8 @@
 
   <properties>
     <fuzz.skip>false</fuzz.skip>
+    <!-- These tests mostly wait for elections and leases. -->
+    <surefire.forks>4</surefire.forks>
     <!-- The specs first: they take longest. -->
     <surefire.order>reversealphabetical</surefire.order>
   </properties>

@@ -121,6 +121,10 @@ public final class PemFiles {
         command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
         // It ends before the second compiler has earned what it costs.
         command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"));
+        // The store protects nothing, and deriving keys from its password would dominate the tests.
+        for (String step : List.of("keyPbe", "certPbe", "mac")) {
+            command.add("-J-Dkeystore.pkcs12." + step + "IterationCount=1");
+        }
         command.addAll(List.of("-genkeypair", "-alias", alias, "-dname", "CN=" + name));
         // The directory may be older than the 90 days that are usual.
         command.addAll(List.of("-validity", "3650"));

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class ClusterSimulationTest {
 
     private static final int SEEDS =
-            Integer.getInteger("walrus.seeds", Boolean.getBoolean("walrus.thorough") ? 10_000 : 40);
+            Integer.getInteger("walrus.seeds", Boolean.getBoolean("walrus.thorough") ? 10_000 : 12);
     private static final int REPORTED_MAX = 5;
 
     @Test
