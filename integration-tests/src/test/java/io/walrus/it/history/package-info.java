@@ -9,6 +9,20 @@
  * <p>The way of working, recorded intervals with definite and indefinite outcomes checked after the
  * run, is Jepsen's; the checks themselves follow from the promises of a log.
  *
+ * <pre>{@code
+ * HistoryRecorder recorder = new HistoryRecorder();
+ * PutCall put = recorder.put(client, node, "orders", value); // before sending the request
+ * put.acked(); // after the reply; or refused(why), unknown(why)
+ * recorder.get(client, node, "orders").delivered(value); // or empty(), refused(why), unknown(why)
+ * recorder.faultBegins("kill node 2"); // later calls may fail
+ * recorder.mustWork("kill node 2"); // later calls must succeed
+ * recorder.scan(client, node, "orders").saw(entriesByPlace); // finally, the whole topic
+ * assertThat(HistoryChecker.check(recorder.history())).isEmpty();
+ * }</pre>
+ *
+ * <p>Give every append a unique value. End each run with GETs until {@code EMPTY} and a scan,
+ * because the checker can find only what the history reveals.
+ *
  * <h2>Groups</h2>
  *
  * <p>Record a worker's requests with {@code work(…).was(step, values)}. Once the group reports that
