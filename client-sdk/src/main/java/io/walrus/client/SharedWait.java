@@ -37,7 +37,7 @@ final class SharedWait {
     /** How long the others wait for the read of one partition. */
     private static final long PATIENCE_MILLIS = 250;
 
-    /** A server checks each place of each request, so long requests are sent less often. */
+    /** A server checks each place of each request, so large requests are sent less often. */
     private static final int PLACES_PER_MILLI = 16;
 
     private final Context context;

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * first and checks afterwards.
  *
  * <p>Any thread may call. The waiters of a partition are woken oldest first, on the thread of the
- * signal and under no lock of this class, and must not block. A signal that nobody waits for costs
- * one lookup.
+ * signal and under no lock of this class, and must not block. A signal without waiters costs one
+ * lookup.
  */
 public final class Waiters {
 
