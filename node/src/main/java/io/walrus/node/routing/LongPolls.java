@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only the holder of the lease knows that nothing has arrived. If it cannot be asked at the
  * time-out, the request waits for a leader like any other, and then fails with {@code NO_LEADER}.
- * Any thread; nothing blocks.
+ * Any thread may call; nothing blocks.
  */
 final class LongPolls {
 

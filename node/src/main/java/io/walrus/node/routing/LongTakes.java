@@ -28,7 +28,7 @@ import java.util.function.Predicate;
  * <p>They wait in line on the node that their client asked, so that they block nothing between
  * nodes. The first of a line asks the coordinator again whenever {@link Waiters} wakes the line;
  * once it gets entries, the next one asks. A line is shared by all incarnations of a group, because
- * each request is routed with its own ids whenever it asks. Any thread; nothing blocks.
+ * each request is routed with its own ids whenever it asks. Any thread may call; nothing blocks.
  */
 final class LongTakes {
 

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Workers wait on their node until their group has something for them. */
+/** Workers wait on their node until their group has entries for them. */
 class LongTakesTest {
 
     private static final Reply ENTRIES = new Reply.Entries(List.of(Buffer.buffer("one")));
