@@ -69,7 +69,7 @@ final class ModuleMap {
             cli.topic               : cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol
             cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic text
 
-            node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.routing node.coordinator client node.plane node.retention node.segment node.read
+            node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.coordinator client node.plane node.retention node.segment node.read node.wiring.data
             node.console            : node.access node.task node.observe protocol metadata node.plane node.segment node.storage
             node.options            : metadata text wal
             node.access             : protocol text
@@ -90,23 +90,26 @@ final class ModuleMap {
             node.topic              : metadata node.replica node.segment node.storage node.task node.upgrade protocol
             node.plane              : client metadata node.append node.commit node.cursor node.group node.segment node.storage node.topic protocol node.read node.task
             node.backup             : node.task node.read node.cursor node.replica node.segment node.storage node.peer node.upgrade metadata metadata.lease protocol
+            node.maintenance        : metadata node.append node.coordinator node.cursor node.group node.peer node.plane node.replica node.retention node.routing node.segment node.storage node.task node.wait
+            node.verb               : client metadata metadata.lease node.backup node.commit node.cursor node.group node.maintenance node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.upgrade node.wait protocol
+            node.wiring.data        : metadata metadata.lease node.append node.commit node.coordinator node.cursor node.group node.maintenance node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.verb node.wait protocol
             node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade node.coordinator client node.plane node.topic node.read node.backup
-            node.protocol           : node.task node.access node.routing node.append node.storage node.observe node.peer metadata protocol client node.membership node.plane node.segment
+            node.protocol           : node.task node.access node.append node.storage node.observe node.peer metadata protocol client node.membership node.plane node.segment node.verb
             node.commit             : metadata node.segment protocol node.upgrade node.coordinator node.storage node.read
-            node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease node.routing node.storage
-            node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.routing node.segment node.spi protocol node.protocol node.task node.kafka.group node.upgrade client node.plane node.topic
-            node.kafka.api          : metadata metadata.raft metadata.lease node.routing node.spi node.storage node.task protocol node.plane
-            node.kafka.data         : node.wait metadata node.append node.cursor node.kafka.api node.routing node.segment node.storage node.task protocol node.protocol node.spi client node.plane node.read
-            node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.routing node.spi node.coordinator node.plane node.storage node.topic
-            node.spi                : metadata metadata.raft metadata.lease node.access node.observe node.protocol node.routing node.storage node.task
+            node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease node.storage node.wiring.data
+            node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.segment node.spi protocol node.protocol node.task node.kafka.group node.upgrade client node.plane node.topic node.wiring.data
+            node.kafka.api          : metadata metadata.raft metadata.lease node.spi node.storage node.task protocol node.plane node.wiring.data
+            node.kafka.data         : node.wait metadata node.append node.cursor node.kafka.api node.segment node.storage node.task protocol node.protocol node.spi client node.plane node.read node.wiring.data
+            node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.spi node.coordinator node.plane node.storage node.topic node.wiring.data
+            node.spi                : metadata metadata.raft metadata.lease node.access node.observe node.protocol node.storage node.task node.wiring.data
             node.demo               : client cli protocol
             node.doctor             : node.observe text wal
             node.logging            : node.task
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node                    : metadata metadata.raft metadata.raft.classpath node.logging node.options wal
-            node.membership         : metadata metadata.lease metadata.raft node.routing protocol node.upgrade node.segment
+            node.membership         : metadata metadata.lease metadata.raft protocol node.upgrade node.segment node.verb node.wiring.data
             node.security           : node node.access node.observe node.tls text
-            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.console node.directory node.group node.membership node.observe node.options node.peer node.protocol node.replica node.retention node.routing node.security node.spi node.storage node.task protocol text wal node.upgrade node.plane node.segment
+            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.console node.directory node.group node.membership node.observe node.options node.peer node.protocol node.replica node.retention node.routing node.security node.spi node.storage node.task protocol text wal node.upgrade node.plane node.segment node.maintenance node.verb node.wiring.data
             node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.observe node.protocol node.storage node.task node.wiring wal
             node.LocalCluster       : node.wiring
             node.NodeMeters         : node.observe node.wiring

@@ -8,7 +8,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.node.directory.RecoveryPlan;
-import io.walrus.node.routing.Losses;
+import io.walrus.node.verb.Losses;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;

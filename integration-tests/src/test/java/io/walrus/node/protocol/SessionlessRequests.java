@@ -1,6 +1,6 @@
 package io.walrus.node.protocol;
 
-import io.walrus.node.routing.DataPlaneWiring;
+import io.walrus.node.wiring.data.DataPlaneWiring;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.LossCommand;

@@ -1,12 +1,12 @@
 package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.node.routing.DataPlaneWiring;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.WriteFault;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.TopicFailure;
+import io.walrus.node.wiring.data.DataPlaneWiring;
 import io.walrus.protocol.HealthCode;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.walrus.node.protocol;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
+import io.walrus.node.verb.ReplyMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;

@@ -4,14 +4,14 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Goes through the partitions of each topic in rotation. Thread-safe. */
-final class PartitionTurns {
+public final class PartitionTurns {
 
     /** Deleted topics are forgotten by starting over, which at worst repeats a turn. */
     private static final int TOPICS_MAX = 10_000;
 
     private final Map<String, Integer> latest = new ConcurrentHashMap<>();
 
-    int next(String topic, int partitions) {
+    public int next(String topic, int partitions) {
         if (latest.size() > TOPICS_MAX) {
             latest.clear();
         }

@@ -27,7 +27,7 @@ import java.util.function.LongSupplier;
  * Runs requests on the node that can answer them, this one or another, and returns the replies.
  * Keeps requests that no node can answer now until their deadline. Any thread; nothing blocks.
  */
-final class RequestForwarder {
+public final class RequestForwarder {
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -37,7 +37,7 @@ final class RequestForwarder {
     private final Waiters waiters;
     private final Consumer<RoutedRequest> retry;
 
-    RequestForwarder(
+    public RequestForwarder(
             LeaseHolder self,
             MetadataService metadata,
             PeerLinks peers,
@@ -54,11 +54,11 @@ final class RequestForwarder {
     }
 
     /** Runs a request on the leader of the open segment, which also owns the shared cursor. */
-    void toLeader(RoutedRequest request, TopicMetadata topic, Runnable here) {
+    public void toLeader(RoutedRequest request, TopicMetadata topic, Runnable here) {
         toNode(request, topic.lastSegment().leaderNode(), here);
     }
 
-    void toNode(RoutedRequest request, int nodeId, Runnable here) {
+    public void toNode(RoutedRequest request, int nodeId, Runnable here) {
         if (nodeId == self.nodeId()) {
             here.run();
         } else {
@@ -67,7 +67,7 @@ final class RequestForwarder {
     }
 
     /** Answers a request about one segment, unless that was removed or does not exist. */
-    void inSegment(
+    public void inSegment(
             RoutedRequest request,
             TopicMetadata topic,
             int number,
@@ -93,7 +93,7 @@ final class RequestForwarder {
     }
 
     /** The sender may have seen the segment on another node, so this one catches up first. */
-    void answerUnknownSegment(RoutedRequest request, StoredSegment segment) {
+    public void answerUnknownSegment(RoutedRequest request, StoredSegment segment) {
         metadata.catchUp()
                 .thenAccept(
                         isUpToDate -> {
@@ -157,7 +157,8 @@ final class RequestForwarder {
     }
 
     /** Replies with the outcome, or with the error if it failed. */
-    <T> void answer(RoutedRequest request, CompletionStage<T> outcome, Function<T, Reply> wording) {
+    public <T> void answer(
+            RoutedRequest request, CompletionStage<T> outcome, Function<T, Reply> wording) {
         outcome.thenApply(wording)
                 .whenComplete(
                         (reply, failure) -> {
@@ -170,13 +171,13 @@ final class RequestForwarder {
     }
 
     /** Answers with a value that this node produces, or with the refusal if that fails. */
-    <T> void complete(RoutedRequest request, ReplyCodec<T> codec, Future<T> outcome) {
+    public <T> void complete(RoutedRequest request, ReplyCodec<T> codec, Future<T> outcome) {
         outcome.onComplete(
                 value -> request.answer().complete(codec, value),
                 failure -> refuse(request, failure));
     }
 
-    void answer(RoutedRequest request, Reply reply) {
+    public void answer(RoutedRequest request, Reply reply) {
         if (reply instanceof Reply.Err err) {
             refuse(request, new RefusedException(err));
         } else {
@@ -185,7 +186,7 @@ final class RequestForwarder {
     }
 
     /** Refuses a request, unless it is worth retrying and has time left. */
-    void refuse(RoutedRequest request, Throwable failure) {
+    public void refuse(RoutedRequest request, Throwable failure) {
         RefusedException refusal = Refusals.from(failure);
         if (request.isRetriedAfter(refusal.reply()) && hasTime(request)) {
             RoutedRequest unreserved = request.answer().release(request);
@@ -204,7 +205,7 @@ final class RequestForwarder {
         waiters.retry(awaited, () -> retry.accept(request));
     }
 
-    boolean hasTime(RoutedRequest request) {
+    public boolean hasTime(RoutedRequest request) {
         return request.deadlineNanos() - clockNanos.getAsLong() > 0;
     }
 }

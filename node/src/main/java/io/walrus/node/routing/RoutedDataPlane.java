@@ -36,14 +36,14 @@ import java.util.function.BooleanSupplier;
  * Implements {@link DataPlane} with the {@link Router}. Each call names the command that is sent if
  * another node has to answer, and the codec of that node's reply.
  */
-final class RoutedDataPlane implements DataPlane {
+public final class RoutedDataPlane implements DataPlane {
 
     private final Router router;
     private final MetadataService metadata;
     private final TopicAdmin topics;
     private final PartitionTurns appendTurns = new PartitionTurns();
 
-    RoutedDataPlane(Router router, MetadataService metadata, TopicAdmin topics) {
+    public RoutedDataPlane(Router router, MetadataService metadata, TopicAdmin topics) {
         this.router = router;
         this.metadata = metadata;
         this.topics = topics;

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * @param deadlineNanos until when it may wait for a node that can answer
  * @param isConnected whether the connection that waits for the reply is still open
  */
-record RoutedRequest(
+public record RoutedRequest(
         Command.OnTopic command,
         Pin pin,
         boolean isForwarded,
@@ -34,10 +34,10 @@ record RoutedRequest(
      * @param foundTopicId the topic that this node found under the name, and names when it forwards
      *     the request
      */
-    record Pin(long topicId, long groupId, long foundTopicId) {}
+    public record Pin(long topicId, long groupId, long foundTopicId) {}
 
     /** Takes a request as it was received, with or without a prefix. */
-    RoutedRequest(
+    public RoutedRequest(
             Command.OnTopic sent,
             boolean isForwarded,
             long deadlineNanos,
@@ -55,12 +55,13 @@ record RoutedRequest(
     }
 
     /** A request of this node that is tried once, and waits for no leader. */
-    static RoutedRequest once(Command.OnTopic command, long nowNanos, Consumer<Reply> answer) {
+    public static RoutedRequest once(
+            Command.OnTopic command, long nowNanos, Consumer<Reply> answer) {
         return new RoutedRequest(command, false, nowNanos, () -> true, answer);
     }
 
     /** The same request after this node has found its topic. */
-    RoutedRequest forTopic(long topicId) {
+    public RoutedRequest forTopic(long topicId) {
         var found = new Pin(pin.topicId(), pin.groupId(), topicId);
         return new RoutedRequest(command, found, isForwarded, deadlineNanos, isConnected, answer);
     }
@@ -71,19 +72,19 @@ record RoutedRequest(
     }
 
     /** The same question in other words, with an answer of its own, that waits for no leader. */
-    RoutedRequest atOnce(Command.OnTopic other, Consumer<Reply> otherAnswer, long nowNanos) {
+    public RoutedRequest atOnce(Command.OnTopic other, Consumer<Reply> otherAnswer, long nowNanos) {
         return new RoutedRequest(
                 other, pin, isForwarded, nowNanos, isConnected, Answer.of(otherAnswer));
     }
 
     /** The same request with another command and another receiver of its reply. */
-    RoutedRequest with(Command.OnTopic other, Consumer<Reply> otherAnswer) {
+    public RoutedRequest with(Command.OnTopic other, Consumer<Reply> otherAnswer) {
         return new RoutedRequest(
                 other, pin, isForwarded, deadlineNanos, isConnected, Answer.of(otherAnswer));
     }
 
     /** The same request, with something to do behind its reply. */
-    RoutedRequest andThen(Runnable after) {
+    public RoutedRequest andThen(Runnable after) {
         return new RoutedRequest(
                 command,
                 pin,
@@ -135,7 +136,7 @@ record RoutedRequest(
      * Whether it can be dropped because its client has disconnected. Other requests are still
      * carried out, since the client wanted their effect.
      */
-    boolean isAbandoned() {
+    public boolean isAbandoned() {
         Verb verb = command.verb();
         boolean takesEntries =
                 verb == Verb.TAKE

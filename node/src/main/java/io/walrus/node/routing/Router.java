@@ -42,7 +42,7 @@ public final class Router {
     /**
      * @param handlers runs a request other than an append
      */
-    Router(
+    public Router(
             MetadataService metadata,
             AppendRouter appends,
             Consumer<RoutedRequest> handlers,
@@ -56,7 +56,7 @@ public final class Router {
         this.failing = new FailingRequests(clock::nanoTime, rpcNanos);
     }
 
-    FailingRequests failing() {
+    public FailingRequests failing() {
         return failing;
     }
 
@@ -96,7 +96,7 @@ public final class Router {
     }
 
     /** Answers this node's own request with a value, which is decoded only if it is remote. */
-    <T> Future<T> call(Command.OnTopic command, ReplyCodec<T> codec) {
+    public <T> Future<T> call(Command.OnTopic command, ReplyCodec<T> codec) {
         return call(command, codec, () -> true);
     }
 
@@ -108,7 +108,7 @@ public final class Router {
     }
 
     /** Returns a request that starts at this node, and may wait for a leader from now on. */
-    RoutedRequest request(
+    public RoutedRequest request(
             Command.OnTopic command, BooleanSupplier isConnected, Consumer<Reply> answer) {
         return new RoutedRequest(command, false, deadlineNanos(false), isConnected, answer);
     }
@@ -132,7 +132,7 @@ public final class Router {
      * Runs {@code next} if the topic exists, after asking the cluster if this node does not know
      * it.
      */
-    void whenKnown(String topic, Consumer<RefusedException> refused, Runnable next) {
+    public void whenKnown(String topic, Consumer<RefusedException> refused, Runnable next) {
         lookup.ask(
                 topic,
                 answer -> {

@@ -9,6 +9,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.maintenance.Maintenance;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
@@ -16,6 +17,7 @@ import io.walrus.node.storage.OpenStore;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.node.wiring.data.DataPlaneWiring;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
@@ -24,21 +26,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /** The router of node 1 on a real store, in a cluster that is a {@link FakeMetadata}. */
-final class OneRouter implements AutoCloseable {
+public final class OneRouter implements AutoCloseable {
 
-    final Vertx vertx = Vertx.vertx();
-    final FakeMetadata metadata = new FakeMetadata();
+    public final Vertx vertx = Vertx.vertx();
+    public final FakeMetadata metadata = new FakeMetadata();
     final PeerLinks links =
             new PeerLinks(
                     vertx,
                     new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null),
                     new SystemScheduler("test-timer"));
-    final Router router;
+    public final Router router;
     final DataPlaneWiring plane;
     final Maintenance maintenance;
     private final OpenStore open;
 
-    OneRouter(Path dir, int rpcMillis, LongSupplier clockNanos) {
+    public OneRouter(Path dir, int rpcMillis, LongSupplier clockNanos) {
         metadata.apply(new FoundCluster("cluster", 1, 1));
         metadata.apply(new RegisterNode(new NodeMetadata(1, "h:1", "h", 1, "store-1", 1), ""));
         open = OpenStore.in(dir, Runnable::run);
@@ -88,7 +90,7 @@ final class OneRouter implements AutoCloseable {
     }
 
     /** Begins with a topic that is there already. */
-    void startWith(String topic, int leader) {
+    public void startWith(String topic, int leader) {
         metadata.apply(new CreateTopic(topic, Placement.single(leader)));
         maintenance.start();
     }

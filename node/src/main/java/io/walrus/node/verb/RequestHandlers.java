@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
@@ -19,6 +19,8 @@ import io.walrus.node.read.SegmentReader;
 import io.walrus.node.replica.ReplicaRequests;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.TopicSizes;
+import io.walrus.node.routing.RequestForwarder;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
@@ -44,7 +46,7 @@ import java.util.function.LongSupplier;
  * Calls the handler of each kind of request other than appends. A request that no node can answer
  * now is retried when the metadata changes, up to its deadline. Any thread; nothing blocks.
  */
-final class RequestHandlers {
+public final class RequestHandlers {
 
     /** Handles requests of one kind for a topic that exists. */
     @FunctionalInterface
@@ -64,7 +66,7 @@ final class RequestHandlers {
     private final Restores restores;
     private final Map<Class<?>, Step<Command.OnTopic>> steps = new HashMap<>();
 
-    RequestHandlers(
+    public RequestHandlers(
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
@@ -251,7 +253,7 @@ final class RequestHandlers {
         return restores;
     }
 
-    LongPolls longPolls() {
+    public LongPolls longPolls() {
         return longPolls;
     }
 
@@ -272,7 +274,7 @@ final class RequestHandlers {
         return reply -> forwarder.answer(request, reply);
     }
 
-    void run(RoutedRequest request) {
+    public void run(RoutedRequest request) {
         replyMemory.admit(request, this::runAdmitted);
     }
 

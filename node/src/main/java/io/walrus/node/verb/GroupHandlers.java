@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
@@ -12,6 +12,8 @@ import io.walrus.node.cursor.CursorBounds;
 import io.walrus.node.group.Groups;
 import io.walrus.node.group.InheritedGroups;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.RequestForwarder;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;

@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
@@ -6,6 +6,8 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.CursorSkip;
 import io.walrus.node.cursor.SharedCursor;
 import io.walrus.node.cursor.SharedCursors;
+import io.walrus.node.routing.RequestForwarder;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;

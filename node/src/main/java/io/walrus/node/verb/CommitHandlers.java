@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -14,6 +14,9 @@ import io.walrus.node.plane.KafkaGroupCodecs;
 import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
 import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.routing.Answer;
+import io.walrus.node.routing.RequestForwarder;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;

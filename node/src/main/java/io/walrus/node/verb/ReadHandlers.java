@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
@@ -11,6 +11,8 @@ import io.walrus.node.read.ReadBatch;
 import io.walrus.node.read.ReadErrors;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicReads;
+import io.walrus.node.routing.RequestForwarder;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.ReadResult.Stop;

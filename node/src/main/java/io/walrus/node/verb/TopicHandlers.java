@@ -1,9 +1,11 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.RequestForwarder;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;

@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
@@ -10,6 +10,8 @@ import io.walrus.node.group.GroupStatus;
 import io.walrus.node.group.InheritedGroups;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Answer;
+import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.ConcurrencyLimit;

@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.Future;
 import io.walrus.client.OffsetRange;
@@ -11,6 +11,8 @@ import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.read.ReadErrors;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicOffsets;
+import io.walrus.node.routing.RequestForwarder;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.ErrorCode;

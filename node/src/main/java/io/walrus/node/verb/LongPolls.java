@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
@@ -17,6 +17,7 @@ import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.read.ReadErrors;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
@@ -57,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  * time-out, the request waits for a leader like any other, and then fails with {@code NO_LEADER}.
  * Any thread may call; nothing blocks.
  */
-final class LongPolls {
+public final class LongPolls {
 
     private static final int PLACES_MAX = 20_000;
 
@@ -80,7 +81,7 @@ final class LongPolls {
     private final Scheduler clock;
     private final AtomicInteger placeCount = new AtomicInteger();
 
-    LongPolls(
+    public LongPolls(
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
@@ -178,7 +179,7 @@ final class LongPolls {
     }
 
     /** Runs a watch, which ends as soon as this node cannot tell that nothing has arrived. */
-    Runnable serveWatch(Command.Wait wait, Consumer<Reply> ended) {
+    public Runnable serveWatch(Command.Wait wait, Consumer<Reply> ended) {
         Optional<TopicMetadata> topic = metadata.view().topic(wait.topic());
         if (topic.isEmpty()) {
             ended.accept(Reply.Err.unknownTopic(wait.topic()));

@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -14,6 +14,7 @@ import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.maintenance.AbandonedSegments;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.upgrade.Upgrades;
@@ -55,7 +56,7 @@ public final class Losses {
 
     private final MetadataService metadata;
 
-    Losses(MetadataService metadata) {
+    public Losses(MetadataService metadata) {
         this.metadata = metadata;
     }
 

@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -13,6 +13,9 @@ import io.walrus.node.plane.Excess;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.RetentionPlan;
+import io.walrus.node.routing.Answer;
+import io.walrus.node.routing.RequestForwarder;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.topic.TopicChanges;

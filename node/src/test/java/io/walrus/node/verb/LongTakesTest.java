@@ -1,9 +1,10 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.GroupTopic;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.wait.Waiters;
 import io.walrus.node.wait.Waiters.Event;

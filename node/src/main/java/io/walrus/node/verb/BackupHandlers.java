@@ -1,7 +1,9 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.backup.BackupReads;
+import io.walrus.node.routing.RequestForwarder;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.BackupCommand;
 

@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.wiring.data;
 
 import io.vertx.core.Future;
 import io.walrus.metadata.CursorPosition;

@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -8,6 +8,7 @@ import io.vertx.core.net.NetSocket;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.routing.OneRouter;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;

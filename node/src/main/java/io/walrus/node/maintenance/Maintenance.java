@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.maintenance;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
@@ -13,6 +13,7 @@ import io.walrus.node.replica.ReplicaMonitor;
 import io.walrus.node.replica.Replication;
 import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.retention.RetentionMonitor;
+import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.segment.Drain;
 import io.walrus.node.segment.LeadershipTransfer;
 import io.walrus.node.segment.RemovedSegments;
@@ -41,7 +42,7 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class Maintenance {
 
     /** The parts that open, seal and remove segments. */
-    record Segments(
+    public record Segments(
             SegmentReconciler reconciler,
             Rollover rollover,
             LeadershipTransfer transfer,
@@ -50,7 +51,7 @@ public final class Maintenance {
             RetentionMonitor retention) {}
 
     /** The parts that keep the replicas complete and well placed. */
-    record Copies(
+    public record Copies(
             Replication replication,
             ReplicaMonitor monitor,
             UnreplicatedSegments unreplicated,
@@ -58,7 +59,7 @@ public final class Maintenance {
             Rebalancer rebalancer) {}
 
     /** The parts in which requests wait. */
-    record Requests(
+    public record Requests(
             AppendRouter appends,
             Waiters waiters,
             SharedCursors cursors,
@@ -96,7 +97,7 @@ public final class Maintenance {
     /** The work that runs every {@link RoutingOptions#monitorMillis} while it is pending. */
     private final List<Ticker> monitors = new ArrayList<>();
 
-    Maintenance(
+    public Maintenance(
             MetadataService metadata,
             PeerLinks peers,
             Stalls stalls,

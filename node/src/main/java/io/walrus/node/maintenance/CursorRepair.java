@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.maintenance;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
@@ -25,7 +25,7 @@ import java.util.function.Function;
  * while it holds the lease and the earlier segments are sealed, so that position is not behind any
  * entry that was delivered. Any thread may call; nothing blocks.
  */
-final class CursorRepair {
+public final class CursorRepair {
 
     private static final System.Logger LOG = System.getLogger(CursorRepair.class.getName());
 
@@ -38,7 +38,7 @@ final class CursorRepair {
     private final Ticker ticker = new Ticker(this::tick);
     private volatile boolean isStopped;
 
-    CursorRepair(MetadataService metadata, CursorLogs logs, DataPlane plane) {
+    public CursorRepair(MetadataService metadata, CursorLogs logs, DataPlane plane) {
         this.metadata = metadata;
         this.logs = logs;
         this.plane = plane;

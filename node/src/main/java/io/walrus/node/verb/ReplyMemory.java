@@ -1,6 +1,8 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.routing.Answer;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.NodeMemory.Use;
@@ -35,7 +37,7 @@ public final class ReplyMemory {
     private final NodeMemory memory;
     private final MemoryBudget budget;
 
-    ReplyMemory(NodeMemory memory) {
+    public ReplyMemory(NodeMemory memory) {
         this.memory = memory;
         this.budget = memory.budget(Use.REPLIES);
     }

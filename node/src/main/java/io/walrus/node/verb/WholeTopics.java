@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
@@ -6,6 +6,9 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.plane.Excess;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Answer;
+import io.walrus.node.routing.PartitionTurns;
+import io.walrus.node.routing.Router;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.Command;

@@ -1,6 +1,7 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.walrus.metadata.GroupTopic;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.wait.Waiters;

@@ -1,8 +1,9 @@
-package io.walrus.node.routing;
+package io.walrus.node.maintenance;
 
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.walrus.metadata.MetadataService;
+import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.task.Scheduler;
 
 /**

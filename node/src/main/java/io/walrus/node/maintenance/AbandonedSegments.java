@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.maintenance;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * valid even if a node returns. The seal records no size, which tells a returning node to keep its
  * copy. Only the monitor's thread uses an instance.
  */
-final class AbandonedSegments {
+public final class AbandonedSegments {
     private static final System.Logger LOG = System.getLogger(AbandonedSegments.class.getName());
     private static final int SEALS_PER_ROUND_MAX = 1_000;
 
@@ -71,7 +71,7 @@ final class AbandonedSegments {
      * Returns the seal for a sealing segment that no member holds. An internal topic gets none,
      * because it needs no offsets and its loader would take the segment for one without changes.
      */
-    static Optional<MetadataCommand> emptySeal(
+    public static Optional<MetadataCommand> emptySeal(
             ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment) {
         if (topic.isInternal()
                 || segment.state() != SegmentState.SEALING

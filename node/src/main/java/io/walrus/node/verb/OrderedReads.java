@@ -1,4 +1,4 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.segment.Reason;

@@ -1,9 +1,10 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.backup.BackupReads;
 import io.walrus.node.plane.DataPlane;
+import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.topic.TopicChanges;
 import io.walrus.protocol.BackupCommand;
@@ -34,7 +35,7 @@ public final class NativeVerbs {
     private final Losses losses;
     private final ClientRequests clients;
 
-    NativeVerbs(
+    public NativeVerbs(
             Router router,
             DataPlane plane,
             MetadataService metadata,

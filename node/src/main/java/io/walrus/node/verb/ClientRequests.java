@@ -1,8 +1,10 @@
-package io.walrus.node.routing;
+package io.walrus.node.verb;
 
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.routing.Answer;
+import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
