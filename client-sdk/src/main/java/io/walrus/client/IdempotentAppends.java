@@ -16,9 +16,9 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.random.RandomGenerator;
 
 /**
  * Appends that are sent again until there is a definite answer, and stored once, with a {@link
@@ -68,7 +68,7 @@ final class IdempotentAppends {
                 new ReconnectBackoff(
                         options.getReconnectPauseMillisMin(),
                         options.getReconnectPauseMillisMax(),
-                        RandomGenerator.getDefault());
+                        new Random());
         this.gate = new AdmissionGate(options.getPendingMax(), options.getPendingBytesMax());
         this.producers = new TopicProducers(topic -> new TopicProducer(topic, this, any, leaders));
         this.resumingProducers =

@@ -19,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
+import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -80,7 +81,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                 vertx,
                 options,
                 System::nanoTime,
-                RandomGenerator.getDefault(),
+                new Random(),
                 eventLoop,
                 new HostLookups(vertx),
                 false);

@@ -88,8 +88,8 @@ public final class EntryQueue implements AutoCloseable {
     }
 
     /**
-     * The next entry; empty at the end of the stream, or when nothing came for so long. What ended
-     * the stream early is a {@link CliFailure}.
+     * The next entry; empty at the end of the stream, or if none has arrived in that time. What
+     * ended the stream early is a {@link CliFailure}.
      */
     public Optional<Entry> take(Duration idle) {
         Arrival arrival = await(idle);
