@@ -142,7 +142,7 @@ public final class ReplicaStore {
 
     /**
      * Entries as the log keeps them, for a copy or a backup: at least one if there is one, and also
-     * those that no reader may see yet. What was appended together is not divided.
+     * those that no reader may see yet. A batch is not divided.
      *
      * <p>Copies and backups number their entries by counting them. The result therefore starts
      * exactly at the offset and ends before the first hole, and a read at a hole fails.

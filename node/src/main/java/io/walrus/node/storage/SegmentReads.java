@@ -58,7 +58,7 @@ public final class SegmentReads {
 
     /**
      * Sets who knows the final counts of sealed segments. A replica may have more entries than
-     * that, which nobody may read: their writers were told that they are not stored.
+     * that, which must not be read: their writers were told that they are not stored.
      */
     public void agreedCount(Function<StoredSegment, OptionalLong> counts) {
         agreedCount = counts;

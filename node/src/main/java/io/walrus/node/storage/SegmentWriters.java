@@ -248,7 +248,7 @@ public final class SegmentWriters {
 
     /**
      * Others have sealed a segment that this node wrote. Its appends in flight are stored if they
-     * are within the count, and certainly not if they are behind it.
+     * are within the count, and certainly not if they are beyond it.
      */
     public void sealedByOthers(StoredSegment segment, long count) {
         SegmentWriter writer = writers.get(segment);
