@@ -35,6 +35,16 @@ import org.jspecify.annotations.Nullable;
  * yet. Undeploying does not wait for running handlers: their entries are acknowledged if they still
  * succeed, and are otherwise redelivered when the hold expires. To wait for them, return {@link
  * #close} from the verticle's {@code stop} method.
+ *
+ * <p>A worker verticle runs only one handler at a time. So does {@code executeBlocking}, unless you
+ * pass {@code false} as its second argument.
+ *
+ * <p>If a worker cannot take entries, it retries with pauses of up to one second, and reports the
+ * first failure of each such period. By default, failures are logged as warnings to the {@code
+ * System.Logger} named {@code io.walrus.client}.
+ *
+ * <p>When a worker or stream stops, it gives back the entries that its handler has not seen. Such a
+ * delivery increases {@code deliveries()}, but does not count towards {@code deliveriesMax}.
  */
 @SuppressWarnings("exports")
 public final class GroupWorker {

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * The number of partitions of each topic that is known to have several. Every other topic is
  * assumed to have one until a node refuses its plain name, so such a topic costs no lookup. This
  * class is thread-safe.
+ *
+ * <p>Nodes normally learn of new partitions within milliseconds, and serve the ones that they know
+ * until then. Running clients notice them within about two seconds.
  */
 final class PartitionCounts {
 

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The setters, {@link #pause} and {@link #fetch} may be called from any thread and take effect
  * before the next entry. Everything else runs on the stream's context.
+ *
+ * <p>The pause between retries doubles from 5 ms up to 200 ms. Readers and takers also retry {@code
+ * NO_SEGMENT} for about five seconds, because a node can learn of a rollover late.
  */
 final class PullStream<T> implements PullLoop.Owner<T> {
 

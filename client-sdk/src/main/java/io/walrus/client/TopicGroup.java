@@ -44,6 +44,25 @@ import org.jspecify.annotations.Nullable;
  * group that delivered it. After that group or its topic has been deleted, acknowledging, giving
  * back or extending the entry fails with {@code NO_GROUP} or {@code NO_TOPIC}, and does not affect
  * a new group with the same name.
+ *
+ * <p>Workers may keep running while the group is moved:
+ *
+ * <ul>
+ *   <li>Entries before the new position count as done, even if they were in flight, delayed or
+ *       waiting for a retry. Their dead letters can still be redriven.
+ *   <li>All later entries are delivered as if they were new, including those that were dead
+ *       letters.
+ *   <li>A worker that took an entry before the move can still acknowledge its next delivery.
+ * </ul>
+ *
+ * <p>A group discovers delayed records while it looks for entries for its workers. From then on, it
+ * reports them as {@code delayed}, which is a part of {@code waiting}. Each takes memory on the
+ * coordinator, and counts towards its partition's limits on unfinished entries. At such a limit,
+ * the group looks at no new entries until workers have finished some earlier ones; nothing is lost
+ * or delivered early. If you schedule millions of records, give them a topic of their own.
+ *
+ * <p>A not-before time can be any distance in the future, and waiting for it does not count as a
+ * delivery.
  */
 public final class TopicGroup {
 

@@ -45,6 +45,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Handlers run on the context that created the stream, and every method may be called from any
  * thread. Closing the client or undeploying the verticle that created the stream ends it with a
  * failure of kind {@link WalrusClientException.Kind#CLOSED CLOSED}.
+ *
+ * <p>To move a named cursor back, call the client's {@code seek}. A reader that is using the cursor
+ * then ends with {@code CURSOR_MOVED} within two seconds.
+ *
+ * <p>To read a fixed range, pass the {@code end} of each partition to {@code setEnds}. The reader
+ * then merges those partitions by append time, and ends.
+ *
+ * <p>A reader waits for new entries without polling. It uses one connection for each partition of a
+ * topic with up to four, and otherwise one for every 128 partitions. For the lowest latency with
+ * more than four partitions, open one reader per partition.
+ *
+ * <p>With {@code setEnds}, a reader retries transient failures for a minute.
  */
 @SuppressWarnings("exports")
 public final class TopicReader implements ReadStream<Entry> {

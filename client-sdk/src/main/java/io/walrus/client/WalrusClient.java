@@ -36,6 +36,27 @@ import java.util.concurrent.Flow;
  * The plain name stands for all partitions. A {@link Place} or a topic offset belongs to one
  * partition, so a method that takes or returns one fails for the plain name of a topic that has
  * several.
+ *
+ * <p>Appends follow these rules:
+ *
+ * <ul>
+ *   <li>Each partition stores your entries and records in the order of your calls.
+ *   <li>After a failover, the outcome of an append may be unknown until its segment has been
+ *       sealed. Later appends can proceed in the meantime. If the earlier append turns out not to
+ *       have been stored, it fails, so that it is never stored out of order.
+ *   <li>If a topic is deleted and created again while an append is in flight, the entry goes to the
+ *       new topic. If the old topic had more partitions, the append may fail with {@code NO_TOPIC},
+ *       and you can send it again.
+ *   <li>A read does not wait for earlier appends. To read your own entry, wait for the append's
+ *       future first.
+ * </ul>
+ *
+ * <p>By default, a request may have up to 1 MiB ({@code frameBytesMax}), and an append needs about
+ * 70 bytes besides its topic name and entry. The records of one call must fit into one request for
+ * each partition. If 65,536 requests ({@code pendingMax}) or 64 MiB ({@code pendingBytesMax}) are
+ * unanswered, further requests fail with {@code OVERLOADED}.
+ *
+ * <p>Entries without a key fill one partition for about 16 KiB, and then move to the next.
  */
 public interface WalrusClient {
 

@@ -13,6 +13,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Options for a {@link WalrusClient}: its addresses, timeouts and limits. The client copies them
  * when it is created, so later changes have no effect on it.
+ *
+ * <p>The client resolves host names with the settings of your Vert.x instance, but keeps each
+ * result for only one second, so it follows a node to a new IP address.
+ *
+ * <p>Every options class in {@code io.walrus.client} can also be created from a {@code JsonObject}
+ * whose keys are the property names, as in {@code {"requestTimeoutMillis": 5000}}. An unknown key
+ * is an error.
  */
 @SuppressWarnings("exports")
 public final class WalrusClientOptions {

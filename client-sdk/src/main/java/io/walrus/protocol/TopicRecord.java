@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A record is immutable, provided that its buffers are not modified. Requests that return plain
  * payloads, such as GET, return only the value, and a null value as an empty payload.
  *
+ * <p>A reader of records receives a plain entry as a record that has only a value.
+ *
  * @param key decides the record's partition and its order in a group, or null
  * @param headers in order; names may repeat
  * @param timestampMillis the producer's time in milliseconds since 1970, or {@link #NO_TIME}

@@ -18,6 +18,9 @@ import java.util.Map;
  * Support for JSON configuration files, which may contain comments ({@code //}, {@code /* *}{@code
  * /} and {@code #}) and trailing commas. Syntax errors are explained in terms that the author of
  * the file can act on.
+ *
+ * <p>The configuration file and the tokens file may be in UTF-8 or UTF-16. A key with two different
+ * values is refused, and so is text after the closing brace.
  */
 public final class JsonText {
 

@@ -9,6 +9,16 @@ import java.util.Optional;
 /**
  * Parses a path that a person wrote where no shell may have expanded it, such as a configuration
  * file, an environment variable or {@code --option=~/file}.
+ *
+ * <ul>
+ *   <li>A leading {@code ~/} stands for {@code $HOME}. An embedded node refuses it.
+ *   <li>A relative path starts at the working directory, even in a configuration file that is
+ *       stored elsewhere.
+ *   <li>A path is refused if it is empty or a URL, is enclosed in quotes, starts or ends with a
+ *       space, or contains an unexpanded variable such as {@code ${HOME}}.
+ *   <li>A path that exists exactly as you wrote it is always used unchanged.
+ *   <li>In JSON, write a Windows path with {@code \\} or {@code /}.
+ * </ul>
  */
 public final class PathText {
 

@@ -40,6 +40,14 @@ import java.util.function.Consumer;
  * #with}, or read them from JSON using {@link #fromJson}. The constructor throws an {@link
  * IllegalArgumentException} if an option is invalid.
  *
+ * <p>{@code --print-config} and {@code NodeOptions.toString()} show the cluster secret as {@code
+ * (hidden)}, which a node refuses as its secret. {@code NodeOptions.toJson()} includes the secret.
+ *
+ * <p>Concurrent requests can overshoot {@code topicsMax}. At an in-flight limit, the node resumes
+ * reading once it has answered half of the backlog. Requests to {@code /health/…} are exempt from
+ * {@code httpConnectionsMax}. A Kafka batch waits beyond {@code rpcTimeoutMillis} as long as the
+ * batches before it are being stored.
+ *
  * @param nodeId the unique id of this node in the cluster, 1 or higher; a data directory is
  *     permanently tied to one id
  * @param dataDir the directory in which the node stores all of its files

@@ -37,6 +37,22 @@ import java.util.function.Supplier;
  * <p>All methods may be called from any thread, and none of them blocks. Nodes in the same JVM are
  * independent of each other. When {@link #stop} completes, the node has released all its threads,
  * ports, locks and file handles, and a new node can be created on the same directory.
+ *
+ * <p>When the last node in a JVM has stopped, the threads of Walrus and of its Raft library, JRaft,
+ * have ended too. A thread that a late callback starts ends one second later. Vert.x keeps one idle
+ * {@code Cleaner} thread of its own.
+ *
+ * <p>Your application can use JRaft itself, and its Raft nodes keep their own transport. Walrus
+ * does not depend on Bolt or RocksDB, so you must declare those dependencies yourself. Walrus
+ * affects your use of JRaft in three ways:
+ *
+ * <ul>
+ *   <li>After a Walrus node has stopped, idle threads in JRaft's shared pools expire after one
+ *       second.
+ *   <li>If Walrus loads JRaft first, JRaft does not write its diagnostic files on SIGUSR2.
+ *   <li>Walrus registers a {@code RaftTimerFactory} with priority 1, which gives your Raft nodes
+ *       JRaft's default timers. A factory of your own needs a higher priority.
+ * </ul>
  */
 public final class WalrusNode {
 

@@ -4,7 +4,11 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The flags that describe a connection, for one command or for a new profile. */
+/**
+ * The flags that describe a connection, for one command or for a new profile.
+ *
+ * <p>If no server is listening at a loopback address, a command retries for five seconds.
+ */
 public final class ConnectionOptions {
 
     @Option(

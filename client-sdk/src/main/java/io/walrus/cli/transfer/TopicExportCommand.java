@@ -36,7 +36,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code walrus topic export TOPIC FILE}: a topic as lines of JSON. */
+/**
+ * {@code walrus topic export TOPIC FILE}: a topic as lines of JSON.
+ *
+ * <p>An export refuses a file whose last entry is not in the topic.
+ *
+ * <p>If the file ends in an incomplete line, gzip header or gzip member, or in zeros, the export
+ * removes that part and resumes. After a wrong checksum, an invalid line or stray bytes, it changes
+ * nothing, explains how to continue and exits with code 2.
+ */
 @CommandLine.Command(
         name = "export",
         description = "Export a topic's entries to a file, with their keys, headers and times.",

@@ -10,6 +10,10 @@ import java.time.Instant;
 /**
  * Delivery options with a key and a delivery time. Each is an ordinary header, so these options
  * also work on the Vert.x event bus, for a message that an {@link EventBusBridge} stores.
+ *
+ * <p>The key is the header {@code key}. The time is the header {@code walrus-delay-millis}, which
+ * is measured from the sender's clock, or {@code walrus-not-before} with a time such as {@code
+ * 2030-01-31T12:00:00Z}. Consumers receive neither time header.
  */
 public final class DurableDeliveryOptions extends DeliveryOptions {
 

@@ -31,6 +31,20 @@ import org.jspecify.annotations.Nullable;
  * to the {@linkplain io.walrus.client.WalrusClientOptions#setTracingPolicy policy of the client}.
  *
  * <p>This class is thread-safe. Closing the client stops all consumers.
+ *
+ * <p>The bus uses only the headers and the codec name from {@code DeliveryOptions}; the timeout and
+ * the tracing policy are those of the client. It does not run the interceptors of the Vert.x event
+ * bus.
+ *
+ * <p>An address uses all partitions of its topic. {@code DurableEventBusOptions.setPartitions} sets
+ * their number for the topics that the bus creates.
+ *
+ * <p>If {@code encodeToWire} throws, {@code send} and {@code publish} throw an {@code
+ * IllegalArgumentException}, and a request through the bridge fails. The same happens if it writes
+ * nothing, unless that decodes to an equal body or the class has no fields. A null body is stored
+ * without calling the codec, but a delivery fails if {@code decodeFromWire} returns null. A {@code
+ * Serializable} or {@code ClusterSerializable} body must be allowed by the event bus's checker, as
+ * on a clustered event bus.
  */
 @SuppressWarnings("exports")
 public final class DurableEventBus {

@@ -20,6 +20,43 @@ import org.jspecify.annotations.Nullable;
  * <p>The sender does not wait for a reply: it was notified when the message became durable, and may
  * no longer be running. The message therefore has no reply address, and the body of a reply is
  * discarded. Any thread may reply to the message or fail it.
+ *
+ * <p>The first outcome counts. If a handler replies and then throws, the message stays
+ * acknowledged, and the exception goes to the context's exception handler. You can reuse an event
+ * bus handler that always replies by wrapping it: {@code message -> { handler.handle(message);
+ * return null; }}.
+ *
+ * <p>Replying with a {@code ReplyException}, as service proxies do, fails the message. A dead
+ * letter records the code and text of the failure. Closing a consumer waits for the messages whose
+ * handler returned null.
+ *
+ * <h2>Stored format</h2>
+ *
+ * <p>An entry is one line of JSON with these fields, a line feed, and the body:
+ *
+ * <ul>
+ *   <li>{@code codec}: The name of the body's codec. With {@code string}, {@code jsonobject},
+ *       {@code jsonarray}, {@code int}, {@code long}, {@code short}, {@code byte}, {@code double},
+ *       {@code float}, {@code boolean} and {@code char}, the body is text. With {@code buffer} and
+ *       {@code bytearray} it is raw bytes, and with {@code null} it is empty. Any other codec uses
+ *       its own wire format.
+ *   <li>{@code send}: {@code true} for a sent message and {@code false} for a published one. An
+ *       entry without this field or without an envelope counts as both, and therefore crosses the
+ *       bridge twice.
+ *   <li>{@code key}: A copy of the record key, which you can omit. It is the older form of a key,
+ *       which {@code KeyedEntry} reads and writes. The bus writes only this form if the node does
+ *       not report that records are enabled, or if the message is too large for both.
+ *   <li>{@code headers}: An object that maps each header name to a string, or to an array of
+ *       strings if the header has several values.
+ * </ul>
+ *
+ * <p>Other fields are reserved. A Kafka consumer sees a message's key as the record's key, and
+ * finds its headers in the value.
+ *
+ * <p>A record from any client, such as a Kafka producer, also arrives as a message. Its value is
+ * read as described above, and a null value is a null body. Its headers become message headers, and
+ * its key becomes the header {@code key}. Both are decoded as UTF-8, and a null header value
+ * becomes an empty string. The message's {@code stored()} method returns the original record.
  */
 @SuppressWarnings("exports")
 public final class DurableMessage<T> implements Message<T> {

@@ -38,6 +38,36 @@ import java.util.function.Supplier;
  * clustered event bus.
  *
  * <p>The bridge is closed automatically when the verticle that created it is undeployed.
+ *
+ * <p>An event bus address cannot be used in both directions, because messages would loop. Bridged
+ * messages pass through interceptors and tracing like any others. When its verticle is undeployed,
+ * the bridge waits until the messages that it has accepted are stored.
+ *
+ * <p>The bridge tracks a published message with the header {@code walrus-publication}, which
+ * outbound interceptors see but your handler does not. On a clustered event bus, consumers in other
+ * processes see it too, and the bridge does not wait for them.
+ *
+ * <p>If an address that is stored has other consumers, Vert.x distributes sent messages among all
+ * of them. If Vert.x discards a request from a topic, the bridge retries without counting a
+ * delivery. The timeout does not run while a consumer of a published message is paused.
+ *
+ * <h2>On the module path</h2>
+ *
+ * <p>The bridge reads some internal state of Vert.x. If your application runs on the module path,
+ * add these JVM options:
+ *
+ * <pre>
+ * --add-opens io.vertx.core/io.vertx.core.eventbus.impl=io.walrus.client
+ * --add-opens io.vertx.core/io.vertx.core.internal.concurrent=io.walrus.client
+ * </pre>
+ *
+ * <p>Without the first, the bridge logs a warning and acknowledges a published message after the
+ * first consumer has handled it. Such a message times out if one of your inbound interceptors drops
+ * it. The bridge also cannot see a codec that is named in {@code DeliveryOptions}, so register the
+ * codec for its class.
+ *
+ * <p>Without the second, the bridge cannot recognise a paused consumer, so a pause longer than
+ * {@code sendTimeoutMillis} counts as a failed delivery.
  */
 public final class EventBusBridge {
 

@@ -26,6 +26,10 @@ import picocli.CommandLine.ParentCommand;
  * <p>The command refuses a directory that is in use. It leaves {@code log/} unchanged and moves the
  * old metadata to {@code metadata/set-aside/N}. If it crashes, either nothing has changed or the
  * next start completes the recovery.
+ *
+ * <p>{@code walrus node recover} exits with 0 after a recovery or a dry run, with 1 if it refuses
+ * the directory or you do not answer {@code yes}, and with 2 if there is no terminal and {@code
+ * --yes} is missing.
  */
 @Command(
         name = "recover",

@@ -32,7 +32,13 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the handlers of all APIs, and the verticles that bring requests to them. */
+/**
+ * Creates the handlers of all APIs, and the verticles that bring requests to them.
+ *
+ * <p>A batch waits for memory before it is decompressed, and the later requests of its connection
+ * wait with it. While memory for replies is short, a Fetch may return less than {@code
+ * fetch.min.bytes}, and other replies of more than 4 KiB wait.
+ */
 public final class KafkaListener implements KafkaFrontEnd {
 
     private static final System.Logger LOG = System.getLogger(KafkaListener.class.getName());

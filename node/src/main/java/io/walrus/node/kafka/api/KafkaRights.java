@@ -3,6 +3,17 @@ package io.walrus.node.kafka.api;
 /**
  * What a connection may do, by the tokens file that is currently in force. Rights belong to a whole
  * topic, so the methods take Kafka's name of a topic. Any thread may call them.
+ *
+ * <p>Any token may describe the cluster, its brokers and its quorum. ElectLeaders requires the
+ * {@code admin} right on all topics.
+ *
+ * <p>A token needs the {@code read} right on a topic to commit its offsets, and to subscribe to it
+ * with {@code group.protocol=consumer}. Tokens have no rights on groups, so the rights on a group
+ * follow from the topics in which it has committed offsets:
+ *
+ * <p>Any valid token may use a group that has no offsets. Deleting a group's offsets in one topic
+ * needs the admin right on that topic only. ListConfigResources needs the admin right on every
+ * topic.
  */
 public interface KafkaRights {
 

@@ -16,7 +16,15 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
-/** The APIs that write and read records, for one node. */
+/**
+ * The APIs that write and read records, for one node.
+ *
+ * <p>A transactional producer fails at once with {@code CLUSTER_AUTHORIZATION_FAILED} and the
+ * message "Walrus does not support transactions", because clients treat that code as fatal. The
+ * Java client and librdkafka show the message, while the other tested clients report only the code.
+ * A {@code KafkaShareConsumer} logs "The cluster does not support the share group protocol" at
+ * once, and throws that error when its current {@code poll} times out.
+ */
 public final class DataApis {
 
     private final KafkaServices services;

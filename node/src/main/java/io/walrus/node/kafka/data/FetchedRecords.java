@@ -19,6 +19,9 @@ import org.apache.kafka.common.utils.ByteUtils;
  *
  * <p>A consumer continues after the last offset of a batch, even if that has no record. Holes after
  * the last record are therefore skipped by extending its batch, or with a batch without records.
+ *
+ * <p>A native entry without a timestamp, and a record that was written under {@code LogAppendTime},
+ * have the time of their append. Its type is the topic's current {@code message.timestamp.type}.
  */
 final class FetchedRecords implements RecordSink {
 

@@ -11,6 +11,11 @@ import org.apache.kafka.common.utils.ByteUtils;
  * Stores the timestamps that {@link RecordFormat} cannot hold: -1, by which Kafka means none, and
  * times before 1970. Such a record has no timestamp of its own, and its first header is {@code
  * walrus.timestamp} with the decimal number. Every release can read, export and import that.
+ *
+ * <p>Native readers see a negative Kafka timestamp, including -1, as the header {@code
+ * walrus.timestamp}. The name is reserved: if a native record without a timestamp has such a first
+ * header, Kafka consumers get it as the timestamp. A topic with {@code LogAppendTime} refuses it
+ * from Kafka producers.
  */
 final class NegativeTimestamps {
 

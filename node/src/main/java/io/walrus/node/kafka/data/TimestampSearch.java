@@ -31,6 +31,13 @@ import org.apache.kafka.common.protocol.Errors;
  * <p>Producer timestamps are in no order, so the search reads the entries. It starts at the append
  * time before which no record can be dated that late, and skips the sealed segments whose latest
  * timestamp it remembers from an earlier search. Any thread may call; the lock guards that memory.
+ *
+ * <p>A lookup of the maximum timestamp scans the partition. A node remembers the result for each
+ * sealed segment until it restarts.
+ *
+ * <p>{@code offsetsForTimes} scans the entries from {@code message.timestamp.after.max.ms} before
+ * the given time. It is slower than Kafka's index, and it can miss a native record whose timestamp
+ * lies further ahead.
  */
 final class TimestampSearch {
 

@@ -40,6 +40,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may call. The shards belong to one thread. Its queue is bounded by the number of
  * connections, since each has one such request in flight. Kafka's coordinator classes are not
  * loaded until this node has a group.
+ *
+ * <p>Committed offsets and group membership are stored in the hidden topic {@code
+ * __group.0.kafka-offsets}, which is created for the first group with three partitions and the
+ * cluster's default number of replicas. A commit is as durable as an acknowledged entry. The leader
+ * of each partition coordinates its groups. When that node stops, fails or cannot write, the groups
+ * move to another node, and their members keep their assignments. They also move after about 32 MiB
+ * of changes, and away from a node that has no Kafka port.
+ *
+ * <p>A minority of wrong clocks cannot make offsets expire early.
  */
 final class Coordinators implements AutoCloseable {
 

@@ -38,6 +38,9 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 /**
  * Reads and changes the configs of groups for one request. As in Kafka, a group need not exist to
  * have configs, and they stay when it is deleted. Failures are Kafka's exceptions.
+ *
+ * <p>The configs are stored and backed up with the committed offsets, for at most 2,000 groups in
+ * each partition of the offsets topic.
  */
 public final class GroupConfigs {
 
