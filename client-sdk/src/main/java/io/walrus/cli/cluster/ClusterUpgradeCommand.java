@@ -67,7 +67,11 @@ final class ClusterUpgradeCommand implements Runnable {
             isUpgraded = upgrade(root, connection, levels, target);
         } finally {
             if (isJson) {
-                JsonObject json = (isUpgraded ? levelsOf(connection) : levels).json().copy().put("target", target);
+                JsonObject json =
+                        (isUpgraded ? levelsOf(connection) : levels)
+                                .json()
+                                .copy()
+                                .put("target", target);
                 root.writeLine(json.put("upgraded", isUpgraded).encode());
             }
         }
