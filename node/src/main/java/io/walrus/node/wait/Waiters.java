@@ -163,7 +163,12 @@ public final class Waiters {
     /** One waiting request. Its lock guards its registrations and its timer. */
     public final class Waiter {
         private final long number = numbers.getAndIncrement();
-        private final Runnable wake;
+
+        /**
+         * Dropped at the end, because the queue of retries keeps the waiter until the next tick.
+         */
+        private volatile Runnable wake;
+
         private final List<Registration> registrations = new ArrayList<>();
         private final AtomicBoolean isRetryDue = new AtomicBoolean();
         private @Nullable Runnable cancelTimer;
@@ -248,6 +253,8 @@ public final class Waiters {
             cancelTimer();
             abandonedChecks.remove(number);
             registrations.forEach(this::remove);
+            registrations.clear();
+            wake = () -> {};
             return true;
         }
 
@@ -273,9 +280,7 @@ public final class Waiters {
         }
 
         private void wake() {
-            if (!isCancelled) {
-                wake.run();
-            }
+            wake.run();
         }
     }
 
