@@ -382,6 +382,36 @@ class ClientPartitionsTest {
                                                 Buffer.buffer(key(message.body())), 4));
     }
 
+    /** The bus writes either form, so one sender may switch between them at any message. */
+    @Test
+    void recordKeyAndEnvelopeKeyShareTheirPartitionAndKeepTheirOrder() {
+        await(client.setPartitions(topic, 4));
+        var sent = new ArrayList<Future<?>>();
+        for (int number : range(0, 120)) {
+            Buffer value =
+                    new KeyedEntry("schlüssel-" + number % 5, Buffer.buffer("" + number)).write();
+            sent.add(
+                    number % 2 == 0
+                            ? client.put(topic, value)
+                            : client.appendRecord(
+                                    topic,
+                                    TopicRecord.of(value)
+                                            .withKey(Buffer.buffer("schlüssel-" + number % 5))));
+        }
+        await(Future.all(sent));
+
+        List<Entry> entries = readAll(topic, new TopicReaderOptions());
+        for (int first : range(0, 5)) {
+            String key = "schlüssel-" + first;
+            assertThat(entries)
+                    .filteredOn(
+                            one -> KeyedEntry.read(one.payload()).orElseThrow().key().equals(key))
+                    .allMatch(one -> one.partition() == Partitioner.ofKey(Buffer.buffer(key), 4))
+                    .map(one -> KeyedEntry.read(one.payload()).orElseThrow().payload().toString())
+                    .isEqualTo(range(0, 24).stream().map(i -> "" + (first + 5 * i)).toList());
+        }
+    }
+
     @Test
     void kafkaRecordArrivesOnTheBusInThePartitionOfItsKey() throws Exception {
         DurableEventBus bus =

@@ -5,6 +5,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClient;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import java.util.concurrent.TimeUnit;
@@ -67,7 +68,14 @@ final class RecordKeys {
         if (frameBytesMax == 0 && nanoClock.getAsLong() - askedNanos >= RECHECK_NANOS) {
             var unused = check();
         }
-        long bytes = (long) REQUEST_BYTES_MAX + key.length() + message.payload().length();
-        return bytes <= frameBytesMax ? message : message.withKey(null);
+        int valueBytes = message.payload().length();
+        // The client has a limit of its own. Only a larger value shows that it was raised too.
+        int bytesMax =
+                valueBytes > FrameParser.FRAME_BYTES_MAX
+                        ? frameBytesMax
+                        : Math.min(frameBytesMax, FrameParser.FRAME_BYTES_MAX);
+        return (long) REQUEST_BYTES_MAX + key.length() + valueBytes <= bytesMax
+                ? message
+                : message.withKey(null);
     }
 }

@@ -14,6 +14,7 @@ import io.walrus.client.KeyedEntry;
 import io.walrus.client.WalrusClient;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
@@ -110,6 +111,18 @@ class AddressWriterTest {
         await(writer.write("orders", large));
 
         assertThat(log.entries).containsExactly(large.payload().toString());
+    }
+
+    @Test
+    void recordKeyDoesNotPushAMessageOverTheClientsDefaultLimit() {
+        log.registered.complete(Reply.ok());
+        log.hello = "{\"records\":true,\"frame_bytes_max\":8000000}";
+
+        await(writer.write("orders", keyed("x".repeat(FrameParser.FRAME_BYTES_MAX - 100))));
+        assertThat(log.records).isEmpty();
+
+        await(writer.write("orders", keyed("x".repeat(2 * FrameParser.FRAME_BYTES_MAX))));
+        assertThat(log.records).hasSize(1);
     }
 
     @Test
