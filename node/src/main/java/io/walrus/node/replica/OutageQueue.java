@@ -78,7 +78,7 @@ final class OutageQueue {
     private volatile @Nullable Throwable silence;
 
     /**
-     * @param ping sends a harmless request about a segment; it is the probe if only senders wait
+     * @param ping sends a harmless request about a segment; it is the probe if any sender waits
      */
     OutageQueue(
             int node, Scheduler scheduler, Function<StoredSegment, CompletionStage<Reply>> ping) {
@@ -138,9 +138,10 @@ final class OutageQueue {
             return false;
         }
         synchronized (this) {
+            // A single lost reply, as after a restart of the node, should cost little time.
+            ticker.requestAfter(isProbing || hasWaiting() ? PROBE_MILLIS : STEP_MILLIS);
             senders.put(segment, resume);
         }
-        ticker.requestAfter(PROBE_MILLIS);
         return true;
     }
 
@@ -237,7 +238,8 @@ final class OutageQueue {
             return null;
         }
         isProbing = true;
-        if (calls.isEmpty()) {
+        // A repeated request may copy a segment before it is answered, and appends would wait.
+        if (!senders.isEmpty()) {
             StoredSegment segment = senders.keySet().iterator().next();
             return () -> ping.apply(segment);
         }

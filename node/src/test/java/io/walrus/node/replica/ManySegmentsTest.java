@@ -132,14 +132,19 @@ final class ManySegmentsTest {
             assertThat(sent).hasSize(1);
         }
         assertThat(isResumed).isFalse();
+        assertThat(sent.get(0).command().unpinned())
+                .as("the probe is answered without waiting for a copy")
+                .isInstanceOf(Command.Raw.class);
+
+        sent.remove(0).reply().complete(Reply.ok());
+        scheduler.advance(10);
+        assertThat(isResumed).isTrue();
 
         while (!sent.isEmpty()) {
             sent.remove(0).reply().complete(Reply.ok());
         }
         scheduler.advance(100);
-
         assertThat(replies).allMatch(reply -> Reply.ok().equals(reply.getNow(null)));
-        assertThat(isResumed).isTrue();
         assertThat(scheduler.isIdle()).isTrue();
     }
 
@@ -164,7 +169,7 @@ final class ManySegmentsTest {
                             new StoredTopic("t" + number, 1).segment(1),
                             () -> links.replicate(2, request));
         }
-        scheduler.advance(50);
+        scheduler.advance(10);
         sent.remove(0).reply().complete(Reply.ok());
         scheduler.advance(100);
         assertThat(sent).hasSizeBetween(OutageQueue.IN_FLIGHT_MAX, 2 * OutageQueue.IN_FLIGHT_MAX);
