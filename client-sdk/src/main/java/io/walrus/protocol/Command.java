@@ -98,20 +98,123 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Returns the state of a topic as JSON. */
+    /**
+     * Returns the state of a topic as JSON.
+     *
+     * <p>The reply has these keys:
+     *
+     * <ul>
+     *   <li>{@code topic_id}: The topic's id. A topic that is deleted and created again gets a
+     *       higher one.
+     *   <li>{@code partitions}, {@code partition}: The number of partitions of the topic, and the
+     *       one that the other keys describe.
+     *   <li>{@code partition_states}: For the plain name of a topic with several partitions, each
+     *       one's {@code partition}, {@code topic_id}, {@code leader_node}, {@code
+     *       current_segment}, {@code start_offset}, {@code last_sealed_entry_offset}, {@code
+     *       missing_segments} and {@code given_up_segments}.
+     *   <li>{@code start_offset}, {@code start_place}: The topic offset of the oldest readable
+     *       entry, and its {@code segment} and {@code offset}.
+     *   <li>{@code settings}: The topic's Kafka configs.
+     *   <li>{@code current_segment}, {@code leader_node}: The open segment and its leader.
+     *   <li>{@code open_segment_entries}: The number of entries in the open segment. Only its
+     *       leader reports this.
+     *   <li>{@code sealed_segments}, {@code segment_leaders}, {@code last_sealed_entry_offset}: The
+     *       entry count of each sealed segment, the leader of each segment, and the number of
+     *       entries up to the end of the consecutive sealed segments, including removed ones.
+     *   <li>{@code segment_states}: The state of each segment: {@code open}, {@code sealed} or
+     *       {@code sealing}. A sealing segment has lost its leader, and its count is not known yet.
+     *   <li>{@code sealing_segments}: For each sealing segment, its former leader. GET waits for
+     *       these segments.
+     *   <li>{@code missing_segments}: The segments that no member can supply, whether or not they
+     *       were given up.
+     *   <li>{@code given_up_segments}: Those that an operator has given up.
+     *   <li>{@code first_segment}: The first retained segment.
+     *   <li>{@code removed_segments}: The entry counts of the last 100 segments that retention
+     *       removed.
+     *   <li>{@code reads}: The read rule of the shared cursor.
+     *   <li>{@code retention}, {@code retention_of}: The retention rule in the format of {@code
+     *       KEEP}, and whether it comes from the {@code topic} or the {@code cluster}.
+     *   <li>{@code replicas}: The nodes that hold each segment.
+     *   <li>{@code replicas_wanted}: The configured number of replicas.
+     *   <li>{@code missing_replicas}: For each segment with too few replicas, how many are missing.
+     *       A replica counts as missing if its node is down or draining, or if the segment's leader
+     *       sees it lagging.
+     * </ul>
+     */
     record State(String topic) implements OnTopic {
         public State {
             TopicName.check(topic);
         }
     }
 
-    /** Returns the state of the node and its cluster as JSON. */
+    /**
+     * Returns the state of the node and its cluster as JSON.
+     *
+     * <p>The reply has these keys:
+     *
+     * <ul>
+     *   <li>{@code id}, {@code state}, {@code current_term}, {@code current_leader}, {@code
+     *       last_log_index}, {@code last_applied}, {@code membership_config}, {@code replication}:
+     *       The state of the Raft group that holds the metadata. A node with a Kafka listener has a
+     *       {@code kafka_addr} in {@code membership_config}.
+     *   <li>{@code open_segments}: The open segments that this node leads ({@code led}), and their
+     *       {@code entries}.
+     *   <li>{@code draining}: The nodes that are being assigned no new segments.
+     *   <li>{@code retention}: The cluster's default retention rule.
+     *   <li>{@code feature_level}: The cluster's feature level.
+     *   <li>{@code stalled}: The {@code count} of this node's seals, copies and rollovers that have
+     *       made no progress for 10 seconds. {@code longest} lists up to ten, each with {@code
+     *       operation}, {@code topic}, {@code segment}, {@code millis} and {@code cause}.
+     *   <li>{@code clock_millis}, {@code steady_clock_millis}: This node's wall clock, with and
+     *       without the jumps of the last ten minutes.
+     *   <li>{@code clock_skew_millis}, {@code clock_warning}: How far this node's clock is ahead of
+     *       the others. The warning is present only if the difference exceeds 2 seconds.
+     *   <li>{@code disk_full}: Whether this node's disk had less than 8 MiB free at the last check.
+     *   <li>{@code write_fault}: Why this node cannot write: {@code log_failed}, {@code disk_full}
+     *       or {@code disk_hangs}. It is present only while the node cannot write.
+     *   <li>{@code disk_forecast}: A sentence that says when this node's disk will be full and what
+     *       to set. It is present only if that will happen within a month.
+     *   <li>{@code replicas}: For the whole cluster: the replication {@code factor}, {@code
+     *       segments_with_too_few} replicas, the number of {@code missing} replicas, and {@code
+     *       lost_segments}. {@code lagging_segments} lack a replica only because a follower lags
+     *       behind this node. {@code copying} lists the copies to this node, with {@code topic},
+     *       {@code segment}, {@code entries} and {@code copied}.
+     * </ul>
+     */
     record Metrics() implements Command {}
 
-    /** Checks every node, and returns the cluster's health as JSON. */
+    /**
+     * Checks every node, and returns the cluster's health as JSON.
+     *
+     * <p>The reply has these keys:
+     *
+     * <ul>
+     *   <li>{@code verdict}: {@code healthy}, {@code degraded} or {@code failing}.
+     *   <li>{@code reasons}: The reasons, most serious first. Each has a {@code code}, its own
+     *       {@code verdict}, a {@code count} of the affected partitions, segments or files, and a
+     *       {@code message}. {@code fails_check} says whether it makes {@code walrus cluster
+     *       health} exit with 1. {@code node} is present if the reason is about one node.
+     *   <li>{@code feature_level}: The {@code current} level, the highest {@code possible} one, the
+     *       {@code higher_levels} ({@code level}, {@code enables}, {@code oldest_release}), the
+     *       {@code older_members} ({@code node}, and its {@code level} or 0 if unknown), and the
+     *       work that is {@code waiting} for an upgrade. It is absent while the node starts or
+     *       stops.
+     *   <li>{@code checked_by}: The node that made the check.
+     *   <li>{@code partly_checked}: The nodes that cannot report all faults.
+     *   <li>{@code topics}, {@code partitions}: The numbers of topics and partitions on which the
+     *       token has a right. Messages name no other topics.
+     * </ul>
+     *
+     * <p>If another node sends {@code HEALTH}, the reply contains only the receiver's own lease and
+     * faults.
+     */
     record Health() implements Command {}
 
-    /** Permanently raises the cluster's feature level, unless it is already that high. */
+    /**
+     * Permanently raises the cluster's feature level, unless it is already that high.
+     *
+     * <p>Fails with {@code UNSUPPORTED} if a member lacks the level.
+     */
     record Upgrade(int level) implements Command {
         public Upgrade {
             if (level < 1) {
@@ -150,6 +253,8 @@ public sealed interface Command extends Request {
     /**
      * Appends an entry like {@link Append}, but fails unless the given segment is open. Nodes use
      * this to forward appends, so that a delayed request cannot be stored out of order.
+     *
+     * <p>The reply is {@code OK <segment> <offset>}.
      */
     record AppendTo(String topic, int segment, Buffer payload) implements OnTopic {
         public AppendTo {
@@ -185,6 +290,8 @@ public sealed interface Command extends Request {
     /**
      * Appends entries like {@link AppendBatch}, but fails unless the given segment is open. Nodes
      * use this to forward batches, so that a delayed request cannot be stored out of order.
+     *
+     * <p>The reply is {@code OK <segment> <offset>}.
      */
     record BatchTo(String topic, int segment, List<Buffer> entries) implements OnTopic {
         public BatchTo {
@@ -249,7 +356,11 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Returns entries of a segment, each after its append time: epoch millis, big-endian i64. */
+    /**
+     * Returns entries of a segment, each after its append time: epoch millis, big-endian i64.
+     *
+     * <p>Reading a trimmed entry fails with {@code GONE}.
+     */
     record ReadTimed(String topic, int segment, long offset, int maxBytes) implements OnTopic {
         public ReadTimed {
             TopicName.check(topic);
@@ -303,7 +414,13 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Moves a named cursor forward to the next entry to read. It cannot move backward. */
+    /**
+     * Moves a named cursor forward to the next entry to read. It cannot move backward.
+     *
+     * <p>Moves a named cursor forward, and replies once a majority has the change on disk.
+     * Repeating a commit succeeds. An earlier place fails with {@code CURSOR_BACK}, and a place
+     * beyond the end of the segment with {@code BAD_REQUEST}.
+     */
     record Commit(String topic, String name, int segment, long offset) implements OnTopic {
         public Commit {
             TopicName.check(topic);
@@ -346,10 +463,20 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Returns the names of the topics as a JSON array. */
+    /**
+     * Returns the names of the topics as a JSON array.
+     *
+     * <p>The internal topics that hold the state of groups are not listed, and clients cannot write
+     * to them.
+     */
     record Topics() implements Command {}
 
-    /** Deletes a topic and all its entries. They cannot be recovered. */
+    /**
+     * Deletes a topic and all its entries. They cannot be recovered.
+     *
+     * <p>No append to it is acknowledged after the {@code OK}, and a new topic with the same name
+     * starts empty.
+     */
     record Delete(String topic) implements OnTopic {
         public Delete {
             TopicName.check(topic);
@@ -359,6 +486,9 @@ public sealed interface Command extends Request {
     /**
      * Waits until there is an entry at a place, or the segment is sealed there. Segment 0 with
      * offset 0 stands for the shared cursor. The wait delays all later replies on the connection.
+     *
+     * <p>If the segment's leader is unreachable at the timeout, the request waits a few more
+     * seconds for a leader and then fails with {@code NO_LEADER}.
      */
     record Wait(String topic, int segment, long offset, int timeoutMillis) implements OnTopic {
         public Wait {
@@ -382,6 +512,9 @@ public sealed interface Command extends Request {
      * Returns the place of the first entry that was appended at or after a time, or the end of the
      * topic if there is none.
      *
+     * <p>Given-up segments are skipped. If the entry may be in a missing segment, the reply is the
+     * start of that segment.
+     *
      * @param epochMillis the time in milliseconds since 1970, according to the clock of the node
      *     that appended the entry
      */
@@ -392,7 +525,11 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Like {@link PlaceAt}, but searches one segment and defaults to its end. Used by nodes. */
+    /**
+     * Like {@link PlaceAt}, but searches one segment and defaults to its end. Used by nodes.
+     *
+     * <p>The reply is {@code OK <segment> <offset>}.
+     */
     record PlaceIn(String topic, int segment, long epochMillis) implements OnTopic {
         public PlaceIn {
             TopicName.check(topic);
@@ -401,7 +538,15 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Returns the server's identity and capabilities as JSON. */
+    /**
+     * Returns the server's identity and capabilities as JSON.
+     *
+     * <p>Returns {@code server}, {@code version}, {@code node}, {@code frame_bytes_max}, {@code
+     * frame_margin_bytes}, {@code record_bytes_max}, {@code records} (whether the cluster has
+     * enabled records), {@code auth} (whether a token is required), and the supported {@code verbs}
+     * and {@code prefixes}, such as {@code FOR}. Other nodes also get {@code store}, the id of the
+     * data directory.
+     */
     record Hello() implements Command {}
 
     /** Authenticates the connection. If tokens are required, only {@link Hello} may precede it. */
@@ -440,14 +585,28 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Makes the receiving node hand over its segments until {@link Undrain} or a restart. */
+    /**
+     * Makes the receiving node hand over its segments until {@link Undrain} or a restart.
+     *
+     * <p>It gets no new ones until {@code UNDRAIN} or its next start. Fails with {@code NO_LEADER}
+     * if no other node can take over.
+     */
     record Drain() implements Command {}
 
-    /** Reverses {@link Drain}, so that the receiving node may lead segments again. */
+    /**
+     * Reverses {@link Drain}, so that the receiving node may lead segments again.
+     *
+     * <p>Fails with {@code UNKNOWN} if the cluster has not agreed within 5 seconds, in which case
+     * the node keeps trying.
+     */
     record Undrain() implements Command {}
 
     /**
      * Makes the receiving node hand over its segments, leave the cluster and stop.
+     *
+     * <p>{@code safe} first copies segments that would have too few replicas, and returns {@code
+     * NO_LEADER} with the number of remaining segments if that takes more than 5 seconds. Copying
+     * continues, so repeat the request. {@code force} gives up entries that only this node has.
      *
      * @param force whether to leave even if this loses entries that no other node has
      */
@@ -460,6 +619,9 @@ public sealed interface Command extends Request {
 
     /**
      * Removes a dead node from the cluster permanently.
+     *
+     * <p>Fails with {@code BAD_REQUEST} if the node is alive. {@code how} is {@code safe} or {@code
+     * force}, as for {@code LEAVE}.
      *
      * @param node the id of the node, at least 1
      * @param force whether to remove it even if this loses entries that no other node has
@@ -485,7 +647,12 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Sets the number of replicas for all topics that have no setting of their own. */
+    /**
+     * Sets the number of replicas for all topics that have no setting of their own.
+     *
+     * <p>Sets the default number of replicas (1 to 7). A segment never has more replicas than there
+     * are nodes.
+     */
     record Factor(int replicas) implements Command {
         public Factor {
             Range.replicas(1, replicas);
@@ -495,6 +662,10 @@ public sealed interface Command extends Request {
     /**
      * Sets the retention rule of a topic, or selects the cluster's rule if {@code rule} is empty.
      * Segments that exceed the rule are removed within a minute, and cannot be recovered.
+     *
+     * <p>Replaces the topic's whole retention rule, including {@code unread}. The rule is {@code
+     * everything}, {@code as-cluster}, or any of {@code age=MILLIS,bytes=N,entries=N,unread}, for
+     * example {@code age=604800000,unread}.
      */
     record Keep(String topic, Optional<Retention> rule) implements OnTopic {
         public Keep {
@@ -510,7 +681,15 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Reports what a retention rule would remove from the topic now, without removing anything. */
+    /**
+     * Reports what a retention rule would remove from the topic now, without removing anything.
+     *
+     * <p>{@code EXCESS} reports what the rule would remove now as {@code segments}, {@code entries}
+     * and {@code bytes} (of one replica). The open segment is included if it would be sealed and
+     * removed immediately. {@code first_segment}, {@code kept_entries} and {@code kept_bytes}
+     * describe what would remain, and {@code has_own_rule} shows whether the topic currently has
+     * its own rule.
+     */
     record Excess(String topic, Optional<Retention> rule) implements OnTopic {
         public Excess {
             TopicName.check(topic);
@@ -518,7 +697,12 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Returns the size of each segment of a topic that the receiving node has in full. */
+    /**
+     * Returns the size of each segment of a topic that the receiving node has in full.
+     *
+     * <p>Returns {@code entries}, {@code bytes}, {@code oldestMillis} and {@code newestMillis} for
+     * each segment of which the node has a complete copy.
+     */
     record Sizes(String topic) implements OnTopic {
         public Sizes {
             TopicName.check(topic);
@@ -528,6 +712,14 @@ public sealed interface Command extends Request {
     /**
      * Sends entries of an open segment from its leader to a follower. The reply gives the number of
      * consecutive entries of the segment that the follower has stored.
+     *
+     * <p>The returned offset is the number of consecutive entries that the follower has stored. The
+     * follower refuses if its copy is damaged, or if it has different bytes at one of these
+     * offsets. The reply is {@code OK <segment> <offset>}.
+     *
+     * <p>In {@code STORE}, a write that contains records travels as a single entry: the time (i64),
+     * the byte 255, the number of entries (i32), and then each entry's length (i32) and bytes, all
+     * big-endian.
      *
      * @param epoch the leader's epoch
      * @param offset the offset of the first entry
@@ -550,7 +742,11 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Sends the place of the shared cursor from the open segment's leader to a follower. */
+    /**
+     * Sends the place of the shared cursor from the open segment's leader to a follower.
+     *
+     * <p>The reply is {@code OK}.
+     */
     record StoreCursor(String topic, int segment, long epoch, int cursorSegment, long cursorOffset)
             implements OnTopic {
         public StoreCursor {
@@ -565,6 +761,10 @@ public sealed interface Command extends Request {
      * Stops a replica from accepting writes to the segment from a leader of an earlier epoch. The
      * reply describes the replica with {@code count}, {@code cursorSegment} and {@code
      * cursorOffset}.
+     *
+     * <p>Returns {@code count}, {@code isSealed}, {@code cursorSegment} and {@code cursorOffset}. A
+     * damaged replica adds {@code damaged} (the offsets known to be unreadable) or {@code
+     * isCursorDamaged}.
      */
     record Fence(String topic, int segment, long epoch) implements OnTopic {
         public Fence {
@@ -577,6 +777,10 @@ public sealed interface Command extends Request {
      * Makes the receiving node copy the first {@code count} entries of a closed segment from
      * another node. The reply is {@code OK} once the node has at least that many entries and
      * accepts no more. Until then, the request fails while the copy continues, and can be repeated.
+     *
+     * <p>It copies from the given node, or failing that from another replica. Returns {@code
+     * NO_LEADER} while the copy is in progress, and {@code DAMAGED} if damage prevents it. The
+     * reply is {@code OK}.
      */
     record Copy(String topic, int segment, long count, int node) implements OnTopic {
         public Copy {
@@ -590,6 +794,8 @@ public sealed interface Command extends Request {
     /**
      * Returns a segment's entries as they are stored, even those that clients cannot read yet. Each
      * is prefixed with the time of its append, as for {@link ReadTimed}.
+     *
+     * <p>The reply is {@code OK <nextSegment> <nextOffset> <count> <entries>} or {@code EMPTY}.
      */
     record Raw(String topic, int segment, long offset, int maxBytes) implements OnTopic {
         public Raw {
@@ -600,7 +806,14 @@ public sealed interface Command extends Request {
         }
     }
 
-    /** Carries several requests between nodes. See {@link BulkFormat}. */
+    /**
+     * Carries several requests between nodes. See {@link BulkFormat}.
+     *
+     * <p>Carries several {@code FENCE}, {@code COPY} or {@code RAW} requests, one per entry, and
+     * returns their replies in the same order. They run concurrently and share their syncs. If the
+     * replies exceed 8 MiB, some are left empty, and the sender repeats those requests separately.
+     * The reply is {@code OK <count> <entries>}.
+     */
     record Bulk(List<Buffer> entries) implements Command {
         public Bulk {
             Range.count(entries.size());

@@ -36,6 +36,12 @@ public sealed interface GroupCommand extends Command.OnGroup {
      * Creates a group, or changes the settings of an existing one. An existing group keeps its
      * position.
      *
+     * <p>After {@code maxDeliveries} deliveries (0 means no limit), an entry moves to the topic
+     * {@code deadLetters}. The node creates that topic when needed, with as many replicas as the
+     * source topic. {@code GROUPSET} fails with {@code BAD_REQUEST} if {@code deadLetters} is the
+     * source topic, a single partition or an internal topic. All partitions of a topic write their
+     * dead letters to its partition 0.
+     *
      * @param segment the segment in which a new group starts
      * @param offset the offset at which a new group starts
      * @param maxDeliveries the number of unacknowledged deliveries after which an entry becomes a
@@ -98,6 +104,9 @@ public sealed interface GroupCommand extends Command.OnGroup {
     /**
      * Makes a group continue at a place. Entries before it count as done, and all others are
      * delivered as if they were new.
+     *
+     * <p>A place before the start of the topic means the start, and one beyond the end fails with
+     * {@code BAD_REQUEST}.
      */
     record Move(String topic, String group, int segment, long offset) implements GroupCommand {
         public Move {
@@ -108,7 +117,37 @@ public sealed interface GroupCommand extends Command.OnGroup {
         }
     }
 
-    /** Returns the state of a group as JSON. */
+    /**
+     * Returns the state of a group as JSON.
+     *
+     * <p>The reply has these keys:
+     *
+     * <ul>
+     *   <li>{@code topic_id}, {@code group_id}: The ids for {@code FOR}.
+     *   <li>{@code waiting}: The number of entries that no worker holds, either new or given back.
+     *   <li>{@code by_key}, {@code blocked}: Whether the group is ordered by key, and how many
+     *       waiting entries are known to be blocked by an earlier entry with the same key.
+     *   <li>{@code delayed}: The number of waiting entries that are known to have a not-before time
+     *       in the future.
+     *   <li>{@code taken}, {@code overdue}: The number of entries that workers hold, and the number
+     *       whose hold has expired.
+     *   <li>{@code redelivered}: The number of unfinished entries that were delivered more than
+     *       once.
+     *   <li>{@code dead_letters}: The number of dead letters that have been neither redriven nor
+     *       acknowledged.
+     *   <li>{@code missed}: The number of entries that were removed by retention or {@code TRIM},
+     *       or given up, before a worker finished them. This is a lower bound if the group fell
+     *       more than 100 removed segments behind.
+     *   <li>{@code oldest_millis}: The age of the oldest unfinished entry that is not delayed.
+     *   <li>{@code last_take_millis}, {@code last_ack_millis}: How long ago a worker asked for
+     *       entries, and acknowledged some. Each is omitted until the current coordinator has
+     *       received such a request.
+     *   <li>{@code segment}, {@code offset}: The group's position. All earlier entries are done.
+     *   <li>{@code start_segment}, {@code start_offset}: The place that was requested when the
+     *       group was created. It may be absent.
+     *   <li>{@code max_deliveries}, {@code dead_letter_topic}: The settings from {@code GROUPSET}.
+     * </ul>
+     */
     record State(String topic, String group) implements GroupCommand {
         public State {
             TopicName.check(topic);
@@ -189,6 +228,8 @@ public sealed interface GroupCommand extends Command.OnGroup {
     /**
      * Releases entries for redelivery after a delay. The reply lists the receipts of any entries
      * that the worker no longer held.
+     *
+     * <p>A group tracks unhandled deliveries for up to 100,000 entries at a time.
      */
     record GiveBack(String topic, String group, int delayMillis, List<Receipt> receipts)
             implements OfReceipts {
@@ -226,6 +267,18 @@ public sealed interface GroupCommand extends Command.OnGroup {
      * Redelivers the group's dead letters at their original places, as if they were new. The JSON
      * reply gives the number that this request redrove as {@code returned}. Repeat the request
      * until that number is 0.
+     *
+     * <p>{@code REDRIVE} reads the group's current dead-letter topic and redelivers each letter
+     * once:
+     *
+     * <ul>
+     *   <li>The entry keeps its original place. If retention has removed it, the payload is read
+     *       from the letter, so keep the letters until the workers have finished.
+     *   <li>Letters of other groups are skipped. This includes a deleted group with the same name,
+     *       which has a different {@code groupId}.
+     *   <li>A letter is skipped if its entry has been acknowledged, or if it has no payload, which
+     *       happens when the entry was removed before the letter was written.
+     * </ul>
      */
     record Redrive(String topic, String group) implements GroupCommand {
         public Redrive {

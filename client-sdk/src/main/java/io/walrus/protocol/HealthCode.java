@@ -10,6 +10,13 @@ import java.util.Optional;
  *
  * <p>In a message, {@code {node}} stands for the node's id, and {@code {N noun}} for the count with
  * its noun.
+ *
+ * <p>{@code requests_failing} includes Kafka's requests, unless they merely reached the wrong node.
+ * It ends with a success, or 7 seconds after the last failure, and is omitted while {@code
+ * no_offsets}, {@code segments_unavailable} or {@code group_not_loaded} names the cause.
+ *
+ * <p>Requests count as failing after 4 seconds, and a seal, rollover or copy as stalled after 10
+ * seconds without progress.
  */
 public enum HealthCode {
     NOT_SERVING(

@@ -11,7 +11,15 @@ public sealed interface LossCommand extends Command.OfBackups {
      */
     String topics();
 
-    /** Lists the segments that {@link GiveUp} would give up. */
+    /**
+     * Lists the segments that {@link GiveUp} would give up.
+     *
+     * <p>{@code MISSING} includes the state of the topic's groups, and {@code *} also covers
+     * Kafka's committed offsets. The reply has a {@code count} and up to 1,000 {@code segments}.
+     * Each has a {@code "topic"}, {@code partition}, {@code segment}, {@code remaining_replicas},
+     * {@code given_up} and, if it is sealed, {@code entries}. Its {@code holds} is {@code entries},
+     * {@code kafka_offsets} or {@code group}, and the last comes with the name in {@code group}.
+     */
     record Missing(String topics) implements LossCommand {
         public Missing {
             check(topics);

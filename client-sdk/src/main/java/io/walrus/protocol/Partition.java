@@ -8,6 +8,31 @@ import java.util.regex.Pattern;
  * One partition of a topic. Its {@linkplain #name() name} can be used in place of a topic's name in
  * any request about entries, places, cursors or groups.
  *
+ * <p>If a topic has several partitions, each request treats its plain name as follows:
+ *
+ * <ul>
+ *   <li>{@code PUT}: Goes to the partition of its key if the payload is an envelope with a key, and
+ *       otherwise to the partitions in turn.
+ *   <li>{@code GET}, {@code GETB}, {@code GETM}: Return entries from one partition, starting with
+ *       the next one each time. {@code EMPTY} means that each partition was empty when it was
+ *       asked.
+ *   <li>{@code WAIT <topic> 0 0}, {@code WAITANY}: Wait for any partition, or for any of those
+ *       listed.
+ *   <li>{@code DELETE}, {@code KEEP}, {@code REPLICAS}, {@code READS}, {@code PARTS}, {@code
+ *       KREADERS}: Apply to all partitions, and fail with {@code BAD_REQUEST} for a single one.
+ *   <li>{@code ROLL}, {@code CURSDEL}, {@code EXCESS}, {@code GROUPS}, {@code REDRIVE}, {@code
+ *       GROUPDEL}: Cover all partitions, and add up any counts. After a failure, some partitions
+ *       may have been reached.
+ *   <li>{@code GROUPSET}, {@code GROUPKEY}: Create or change the group in every partition. A new
+ *       group must start at {@code 1 0}. To start elsewhere, create it in each partition, beginning
+ *       with partition 0.
+ *   <li>{@code GROUP}: Adds up the counts and reports the largest {@code oldest_millis}, but no
+ *       position.
+ *   <li>{@code STATE}: Describes partition 0, and adds {@code partition_states}.
+ *   <li>any other: Changes nothing, and fails with {@code ERR BAD_REQUEST PARTITIONED <n>: …}.
+ *       Clients may match that prefix, in which {@code n} is the number of partitions.
+ * </ul>
+ *
  * @param topic the name of the topic
  * @param index the number of the partition, starting at 0
  */

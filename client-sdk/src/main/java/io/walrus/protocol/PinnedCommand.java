@@ -9,6 +9,13 @@ import java.util.List;
  * one has the same name. The prefix is not a verb, so {@link #verb()} and the reply are those of
  * the wrapped request.
  *
+ * <p>A node forwards the batch of a Kafka producer as {@code FOR <topicId> <origin> APPENDR}. With
+ * origin 1, the leader applies Kafka's epochs, and with 2 it also lets an unknown producer start at
+ * any number.
+ *
+ * <p>The node that receives a request checks the ids. If it forwards the request, the second node
+ * checks them again, unless the request is {@code APPENDP}.
+ *
  * @param topicId the {@code topic_id} that STATE returned, or 0 to match any topic
  * @param groupId the {@code group_id} that GROUP returned, or 0 to match any group
  * @param request any request about a topic, except REGISTER, STATE and appends other than APPENDP

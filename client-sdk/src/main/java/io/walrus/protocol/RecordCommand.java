@@ -58,7 +58,11 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
-    /** Returns the place of the entry with a topic offset, which may be the end of the topic. */
+    /**
+     * Returns the place of the entry with a topic offset, which may be the end of the topic.
+     *
+     * <p>Fails with {@code GONE} before the start, and with {@code BAD_REQUEST} beyond the end.
+     */
     record Locate(String topic, long topicOffset) implements RecordCommand {
         public Locate {
             TopicName.check(topic);
@@ -84,7 +88,12 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
-    /** Removes the entries before a topic offset. They cannot be recovered. */
+    /**
+     * Removes the entries before a topic offset. They cannot be recovered.
+     *
+     * <p>An offset before the start changes nothing, and one beyond the end fails with {@code
+     * BAD_REQUEST}.
+     */
     record Trim(String topic, long topicOffset) implements RecordCommand {
         public Trim {
             TopicName.check(topic);
@@ -128,6 +137,9 @@ public sealed interface RecordCommand extends Command.OnRecords {
     /**
      * Lists the Kafka consumer groups in one partition of the internal offsets topic, with the
      * topics that they read. Only nodes may send it.
+     *
+     * <p>{@code groups} maps each to the topics that it reads, {@code states} is like the reply to
+     * {@code KREADERS}, and {@code omitted} counts the groups that did not fit in the reply.
      */
     record KafkaGroups(String topic) implements RecordCommand {
         public KafkaGroups {
@@ -135,7 +147,11 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
-    /** Describes one of the groups that {@link KafkaGroups} lists. Only nodes may send it. */
+    /**
+     * Describes one of the groups that {@link KafkaGroups} lists. Only nodes may send it.
+     *
+     * <p>The payload is its name, and the JSON reply has its state and {@code members}.
+     */
     record KafkaGroup(String topic, String group) implements RecordCommand {
         public KafkaGroup {
             TopicName.check(topic);
@@ -145,6 +161,10 @@ public sealed interface RecordCommand extends Command.OnRecords {
     /**
      * Returns a JSON object with the state of each Kafka consumer group that subscribes to a topic
      * or has committed offsets in it.
+     *
+     * <p>Maps each Kafka consumer group that subscribes to the topic, or has committed offsets in
+     * it, to its {@code state}, {@code group_protocol}, {@code assignor} and {@code member_count}.
+     * These are absent if the coordinator has no Kafka port or cannot write.
      */
     record KafkaReaders(String topic) implements RecordCommand {
         public KafkaReaders {
@@ -155,6 +175,10 @@ public sealed interface RecordCommand extends Command.OnRecords {
     /**
      * Reads or changes the configs of Kafka consumer groups in one partition of the internal
      * offsets topic. Only nodes may send it.
+     *
+     * <p>The only entry is a JSON object with a {@code group} and its {@code changes}, in which
+     * null deletes a config. The reply has the group's {@code "configs"} and the {@code "topics"}
+     * of its offsets. Without a group, it lists the {@code groups} that have configs.
      *
      * @param entries one JSON object
      */
@@ -220,7 +244,11 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
-    /** Returns the latest numbered appends of each producer in a sealed segment. Used by nodes. */
+    /**
+     * Returns the latest numbered appends of each producer in a sealed segment. Used by nodes.
+     *
+     * <p>The reply is {@code OK <payload>} or {@code EMPTY}.
+     */
     record Producers(String topic, int segment) implements RecordCommand {
         public Producers {
             TopicName.check(topic);

@@ -7,6 +7,10 @@ import java.util.List;
  * Asks another node to signal when partitions have new entries, and carries such signals. It is
  * answered at once. Used by nodes.
  *
+ * <p>Each entry is {@code [u8 isSignal][i32 segment][i64 offset][partition name]}, little-endian.
+ * For a watch, the receiver runs a {@code WAIT} of up to a minute at that place, and sends a signal
+ * back when it ends. The reply is {@code OK}.
+ *
  * @param node the id of the sender
  * @param entries the encoded {@link Item}s
  */
