@@ -1,5 +1,7 @@
 package io.walrus.node;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -31,6 +33,19 @@ class StopTest {
         WalrusNode node = WalrusNode.create(vertx, options(dir));
         NodeFixture.await(node.start());
         NodeFixture.await(stop.apply(node).eventually(vertx::close));
+    }
+
+    @Test
+    void plannedStopOfTheOnlyNodeRepeatsNoEntry() {
+        for (int entry = 0; entry < 4; entry++) {
+            try (NodeFixture node = NodeFixture.start(dir);
+                    RawClient client = node.connect()) {
+                client.ask("REGISTER t");
+                assertThat(client.ask("READS t at-least-once")).isEqualTo("OK");
+                assertThat(client.ask("PUT t " + entry)).isEqualTo("OK");
+                assertThat(client.ask("GET t")).isEqualTo("OK " + entry);
+            }
+        }
     }
 
     @Test

@@ -19,6 +19,7 @@ import io.walrus.node.task.Ticker;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -106,6 +107,23 @@ public final class SharedCursors implements Rollover.Cursors {
     private boolean isAtLeastOnce(StoredTopic topic) {
         ReadRule rule = known(topic).map(TopicMetadata::reads).orElse(ReadRule.AS_NODE);
         return (rule == ReadRule.AS_NODE ? nodeRule : rule) == ReadRule.AT_LEAST_ONCE;
+    }
+
+    /**
+     * Stores the positions of all at-least-once cursors now. The stage fails if one of them cannot
+     * be stored.
+     */
+    public CompletionStage<Void> storeAll() {
+        // A cursor stores its position before any move, even one that changes nothing.
+        return CompletableFuture.allOf(
+                cursors.values().stream()
+                        .filter(held -> isAtLeastOnce(held.topic()))
+                        .map(
+                                held ->
+                                        held.cursor()
+                                                .move(() -> CompletableFuture.completedStage(true))
+                                                .toCompletableFuture())
+                        .toArray(CompletableFuture<?>[]::new));
     }
 
     /** Stores positions that are behind, and refuses readers of frozen cursors whose time is up. */

@@ -28,6 +28,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -241,6 +242,11 @@ public final class Maintenance {
         } finally {
             changing.unlock();
         }
+    }
+
+    /** Stores the positions of shared cursors that would otherwise be stored a little later. */
+    public CompletionStage<Void> storeCursors() {
+        return requests.cursors().storeAll();
     }
 
     /** Ends all long polls, now and later, so that they do not delay a shutdown. */

@@ -54,6 +54,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -525,9 +526,19 @@ public final class NodeWiring {
      * failover; at most so long, and whatever comes of it.
      */
     public Future<Void> transferLeadership(long millisMax) {
-        return membership == null
-                ? Future.succeededFuture()
-                : membership.transferLeadership(millisMax).otherwiseEmpty();
+        if (membership == null) {
+            return Future.succeededFuture();
+        }
+        // A handover stores a topic's cursor too, but there may be no node to hand over to.
+        CompletableFuture<Void> cursorsStored =
+                plane.maintenance()
+                        .storeCursors()
+                        .toCompletableFuture()
+                        .orTimeout(millisMax, TimeUnit.MILLISECONDS);
+        return membership
+                .transferLeadership(millisMax)
+                .eventually(() -> Future.fromCompletionStage(cursorsStored))
+                .otherwiseEmpty();
     }
 
     private Future<String> deploy(Deployable verticle, ThreadingModel model) {
