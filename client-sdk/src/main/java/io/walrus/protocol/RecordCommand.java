@@ -3,7 +3,10 @@ package io.walrus.protocol;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 
-/** A request about the records, topic offsets or partitions of a topic. */
+/**
+ * A request about the records of a topic. Some requests about other subjects are declared here
+ * because their names are part of the released API; a new one belongs in the type of its subject.
+ */
 public sealed interface RecordCommand extends Command.OnRecords {
 
     /** The maximum number of records in one append. */
@@ -121,7 +124,7 @@ public sealed interface RecordCommand extends Command.OnRecords {
      * Returns a JSON object with the topic offset that each Kafka consumer group has committed in a
      * partition.
      */
-    record Commits(String topic) implements RecordCommand {
+    record Commits(String topic) implements RecordCommand, KafkaCommand {
         public Commits {
             TopicName.check(topic);
         }
@@ -141,54 +144,9 @@ public sealed interface RecordCommand extends Command.OnRecords {
      * <p>{@code groups} maps each to the topics that it reads, {@code states} is like the reply to
      * {@code KREADERS}, and {@code omitted} counts the groups that did not fit in the reply.
      */
-    record KafkaGroups(String topic) implements RecordCommand {
+    record KafkaGroups(String topic) implements RecordCommand, KafkaCommand {
         public KafkaGroups {
             TopicName.check(topic);
-        }
-    }
-
-    /**
-     * Describes one of the groups that {@link KafkaGroups} lists. Only nodes may send it.
-     *
-     * <p>The payload is its name, and the JSON reply has its state and {@code members}.
-     */
-    record KafkaGroup(String topic, String group) implements RecordCommand {
-        public KafkaGroup {
-            TopicName.check(topic);
-        }
-    }
-
-    /**
-     * Returns a JSON object with the state of each Kafka consumer group that subscribes to a topic
-     * or has committed offsets in it.
-     *
-     * <p>Maps each Kafka consumer group that subscribes to the topic, or has committed offsets in
-     * it, to its {@code state}, {@code group_protocol}, {@code assignor} and {@code member_count}.
-     * These are absent if the coordinator has no Kafka port or cannot write.
-     */
-    record KafkaReaders(String topic) implements RecordCommand {
-        public KafkaReaders {
-            TopicName.check(topic);
-        }
-    }
-
-    /**
-     * Reads or changes the configs of Kafka consumer groups in one partition of the internal
-     * offsets topic. Only nodes may send it.
-     *
-     * <p>The only entry is a JSON object with a {@code group} and its {@code changes}, in which
-     * null deletes a config. The reply has the group's {@code "configs"} and the {@code "topics"}
-     * of its offsets. Without a group, it lists the {@code groups} that have configs.
-     *
-     * @param entries one JSON object
-     */
-    record KafkaConfigs(String topic, List<Buffer> entries) implements RecordCommand {
-        public KafkaConfigs {
-            TopicName.check(topic);
-            entries = List.copyOf(entries);
-            if (entries.size() != 1) {
-                throw new IllegalArgumentException("expected 1 entry, got " + entries.size());
-            }
         }
     }
 

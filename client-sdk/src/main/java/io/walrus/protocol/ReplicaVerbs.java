@@ -117,5 +117,16 @@ final class ReplicaVerbs {
                     in -> new WatchCommand(in.integer(), in.entries()),
                     (watch, out) -> out.number(watch.node()).entries(watch.entries()));
 
+    static final VerbRow<RecordCommand.Producers> PRODS =
+            new VerbRow<>(
+                    RecordCommand.Producers.class,
+                    Effect.NONE,
+                    Group.REPLICATE,
+                    Access.NODES,
+                    ReplyForm.PAYLOAD,
+                    "PRODS <topic> <segment>",
+                    in -> new RecordCommand.Producers(in.name(), in.integer()),
+                    (producers, out) -> out.number(producers.segment()));
+
     private ReplicaVerbs() {}
 }

@@ -232,12 +232,12 @@ class RoundTripTest {
                                                 List.of(Buffer.buffer("a b"), Buffer.buffer()))),
                 topic.map(RecordCommand.SharedCursor::new),
                 topic.map(RecordCommand.KafkaGroups::new),
-                topic.map(RecordCommand.KafkaReaders::new),
+                topic.map(KafkaCommand.KafkaReaders::new),
                 Combinators.combine(topic, Arbitraries.of("", "g", " größe & co\n"))
-                        .as(RecordCommand.KafkaGroup::new),
+                        .as(KafkaCommand.KafkaGroup::new),
                 Combinators.combine(topic, segment).as(RecordCommand.Producers::new),
                 topic.map(
-                        name -> new RecordCommand.KafkaConfigs(name, List.of(Buffer.buffer("{}")))),
+                        name -> new KafkaCommand.KafkaConfigs(name, List.of(Buffer.buffer("{}")))),
                 Combinators.combine(topic, small)
                         .as(
                                 (name, n) ->

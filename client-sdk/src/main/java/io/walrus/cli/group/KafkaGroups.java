@@ -10,6 +10,7 @@ import io.walrus.cli.output.TextTable;
 import io.walrus.client.OffsetRange;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.ReadableEntries;
@@ -73,7 +74,7 @@ public record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
                                 .filter(topic -> commits.keySet().containsAll(topic.names()))
                                 .map(KafkaGroups::nameOf)
                                 .toList(),
-                        RecordCommand.KafkaReaders::new,
+                        KafkaCommand.KafkaReaders::new,
                         failures);
         if (!failures.isEmpty()) {
             warnings.accept(

@@ -61,6 +61,7 @@ final class PublicApi {
                     "io.walrus.metadata.RestoreCommand",
                     "io.walrus.protocol.BackupCommand",
                     "io.walrus.protocol.RecordCommand",
+                    "io.walrus.protocol.KafkaCommand",
                     "io.walrus.wal.FsyncPolicy",
                     "io.walrus.wal.ReadConsistency");
 

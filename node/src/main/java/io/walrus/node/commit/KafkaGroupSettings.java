@@ -9,7 +9,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.KafkaCommand;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,21 +31,21 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
     static final int GROUPS_MAX = 2_000;
 
     /** Asks for the settings of a group after some changes. */
-    public static RecordCommand.KafkaConfigs request(
+    public static KafkaCommand.KafkaConfigs request(
             String partition, String group, List<StateRecord.Config> changes) {
         var values = new JsonObject();
         changes.forEach(change -> values.put(change.name(), change.value()));
         Buffer entry = new JsonObject().put("group", group).put("changes", values).toBuffer();
-        return new RecordCommand.KafkaConfigs(partition, List.of(entry));
+        return new KafkaCommand.KafkaConfigs(partition, List.of(entry));
     }
 
     /** Asks for the groups that have configs. */
-    public static RecordCommand.KafkaConfigs listRequest(String partition) {
-        return new RecordCommand.KafkaConfigs(partition, List.of(Buffer.buffer("{}")));
+    public static KafkaCommand.KafkaConfigs listRequest(String partition) {
+        return new KafkaCommand.KafkaConfigs(partition, List.of(Buffer.buffer("{}")));
     }
 
     /** Returns whether a request is for {@link #list} instead of {@link #apply}. */
-    public static boolean asksForList(RecordCommand.KafkaConfigs request) {
+    public static boolean asksForList(KafkaCommand.KafkaConfigs request) {
         try {
             return parse(request.entries().get(0)).getValue("group") == null;
         } catch (RefusedException malformed) {
@@ -60,7 +60,7 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
 
     /** Answers on the coordinator, once the changes and all earlier ones are stored. */
     public static CompletionStage<KafkaGroupSettings> apply(
-            RecordCommand.KafkaConfigs request, StoredOffsets stored, MetadataService metadata) {
+            KafkaCommand.KafkaConfigs request, StoredOffsets stored, MetadataService metadata) {
         JsonObject json = parse(request.entries().get(0));
         String group = json.getString("group");
         OffsetsState state = stored.state();

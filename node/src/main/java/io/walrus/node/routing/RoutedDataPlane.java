@@ -24,6 +24,7 @@ import io.walrus.node.topic.NewTopic;
 import io.walrus.node.topic.TopicAdmin;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -185,7 +186,7 @@ public final class RoutedDataPlane implements DataPlane {
     @Override
     public Future<Optional<KafkaGroupStatus>> kafkaGroup(
             StoredTopic offsetsPartition, String group) {
-        var describe = new RecordCommand.KafkaGroup(offsetsPartition.name(), group);
+        var describe = new KafkaCommand.KafkaGroup(offsetsPartition.name(), group);
         return call(offsetsPartition, describe, KafkaGroupCodecs.MEMBERS);
     }
 

@@ -19,6 +19,7 @@ import io.walrus.node.routing.RequestForwarder;
 import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
@@ -75,7 +76,7 @@ final class CommitHandlers {
                                                         CommittedOffset::offset)));
     }
 
-    void readers(TopicMetadata topic, RecordCommand.KafkaReaders readers, RoutedRequest request) {
+    void readers(TopicMetadata topic, KafkaCommand.KafkaReaders readers, RoutedRequest request) {
         gather(
                 topic,
                 request,
@@ -112,7 +113,7 @@ final class CommitHandlers {
                                                         0)));
     }
 
-    void group(TopicMetadata own, RecordCommand.KafkaGroup asked, RoutedRequest request) {
+    void group(TopicMetadata own, KafkaCommand.KafkaGroup asked, RoutedRequest request) {
         onCoordinator(
                 own,
                 request,
@@ -132,7 +133,7 @@ final class CommitHandlers {
                                                         .map(KafkaGroupStatus::of)));
     }
 
-    void configs(TopicMetadata own, RecordCommand.KafkaConfigs configs, RoutedRequest request) {
+    void configs(TopicMetadata own, KafkaCommand.KafkaConfigs configs, RoutedRequest request) {
         if (KafkaGroupSettings.asksForList(configs)) {
             onCoordinator(
                     own,

@@ -32,6 +32,7 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -118,11 +119,11 @@ public final class RequestHandlers {
         on(BackupCommand.Dump.class, backups::dump);
         on(BackupCommand.Digest.class, backups::digest);
         var commits = new CommitHandlers(forwarder, metadata, committedOffsets, this::run);
-        on(RecordCommand.KafkaConfigs.class, commits::configs);
+        on(KafkaCommand.KafkaConfigs.class, commits::configs);
         on(RecordCommand.Commits.class, commits::commits);
-        on(RecordCommand.KafkaReaders.class, commits::readers);
+        on(KafkaCommand.KafkaReaders.class, commits::readers);
         on(RecordCommand.KafkaGroups.class, commits::groups);
-        on(RecordCommand.KafkaGroup.class, commits::group);
+        on(KafkaCommand.KafkaGroup.class, commits::group);
 
         var bounds = new CursorBounds(reads::endOf);
         var shared =

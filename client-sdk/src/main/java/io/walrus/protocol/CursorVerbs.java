@@ -1,0 +1,33 @@
+package io.walrus.protocol;
+
+import io.walrus.protocol.Verb.Access;
+import io.walrus.protocol.Verb.Effect;
+import io.walrus.protocol.Verb.Group;
+
+/** The rows of {@link Verb} for finding the shared cursor and deleting a named one. */
+final class CursorVerbs {
+
+    static final VerbRow<RecordCommand.SharedCursor> SHARED =
+            new VerbRow<>(
+                    RecordCommand.SharedCursor.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.PLACE,
+                    "SHARED <topic>",
+                    in -> new RecordCommand.SharedCursor(in.name()),
+                    (shared, out) -> {});
+
+    static final VerbRow<RecordCommand.DeleteCursor> CURSDEL =
+            new VerbRow<>(
+                    RecordCommand.DeleteCursor.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    Access.ADMIN,
+                    ReplyForm.OK,
+                    "CURSDEL <topic> <name>",
+                    in -> new RecordCommand.DeleteCursor(in.name(), in.name()),
+                    (delete, out) -> out.word(delete.name()));
+
+    private CursorVerbs() {}
+}

@@ -1,0 +1,66 @@
+package io.walrus.protocol;
+
+import io.walrus.protocol.Verb.Access;
+import io.walrus.protocol.Verb.Effect;
+import io.walrus.protocol.Verb.Group;
+
+/** The rows of {@link Verb} for Kafka's consumer groups. */
+final class KafkaVerbs {
+
+    static final VerbRow<RecordCommand.Commits> COMMITS =
+            new VerbRow<>(
+                    RecordCommand.Commits.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.JSON,
+                    "COMMITS <topic>",
+                    in -> new RecordCommand.Commits(in.name()),
+                    (commits, out) -> {});
+
+    static final VerbRow<RecordCommand.KafkaGroups> KGROUPS =
+            new VerbRow<>(
+                    RecordCommand.KafkaGroups.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.NODES,
+                    ReplyForm.JSON,
+                    "KGROUPS <topic>",
+                    in -> new RecordCommand.KafkaGroups(in.name()),
+                    (groups, out) -> {});
+
+    static final VerbRow<KafkaCommand.KafkaReaders> KREADERS =
+            new VerbRow<>(
+                    KafkaCommand.KafkaReaders.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.JSON,
+                    "KREADERS <topic>",
+                    in -> new KafkaCommand.KafkaReaders(in.name()),
+                    (readers, out) -> {});
+
+    static final VerbRow<KafkaCommand.KafkaGroup> KGROUP =
+            new VerbRow<>(
+                    KafkaCommand.KafkaGroup.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.NODES,
+                    ReplyForm.JSON,
+                    "KGROUP <topic> <payload>",
+                    in -> new KafkaCommand.KafkaGroup(in.name(), in.payload().toString()),
+                    (group, out) -> out.word(group.group()));
+
+    static final VerbRow<KafkaCommand.KafkaConfigs> KCONFIG =
+            new VerbRow<>(
+                    KafkaCommand.KafkaConfigs.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    Access.NODES,
+                    ReplyForm.JSON,
+                    "KCONFIG <topic> <count> <entries>",
+                    in -> new KafkaCommand.KafkaConfigs(in.name(), in.entries()),
+                    (configs, out) -> out.entries(configs.entries()));
+
+    private KafkaVerbs() {}
+}

@@ -1,0 +1,55 @@
+package io.walrus.protocol;
+
+import io.walrus.protocol.Verb.Access;
+import io.walrus.protocol.Verb.Effect;
+import io.walrus.protocol.Verb.Group;
+
+/** The rows of {@link Verb} for topic offsets. */
+final class OffsetVerbs {
+
+    static final VerbRow<RecordCommand.Locate> LOCATE =
+            new VerbRow<>(
+                    RecordCommand.Locate.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.PLACE,
+                    "LOCATE <topic> <topicOffset>",
+                    in -> new RecordCommand.Locate(in.name(), in.number()),
+                    (locate, out) -> out.number(locate.topicOffset()));
+
+    static final VerbRow<RecordCommand.OffsetOf> OFFSETOF =
+            new VerbRow<>(
+                    RecordCommand.OffsetOf.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.ANY_ON_TOPIC,
+                    ReplyForm.JSON,
+                    "OFFSETOF <topic> <segment> <offset>",
+                    in -> new RecordCommand.OffsetOf(in.name(), in.integer(), in.number()),
+                    (place, out) -> out.number(place.segment()).number(place.offset()));
+
+    static final VerbRow<RecordCommand.Offsets> OFFSETS =
+            new VerbRow<>(
+                    RecordCommand.Offsets.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.ANY_ON_TOPIC,
+                    ReplyForm.JSON,
+                    "OFFSETS <topic>",
+                    in -> new RecordCommand.Offsets(in.name()),
+                    (offsets, out) -> {});
+
+    static final VerbRow<RecordCommand.Trim> TRIM =
+            new VerbRow<>(
+                    RecordCommand.Trim.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    Access.ADMIN,
+                    ReplyForm.OK,
+                    "TRIM <topic> <topicOffset>",
+                    in -> new RecordCommand.Trim(in.name(), in.number()),
+                    (trim, out) -> out.number(trim.topicOffset()));
+
+    private OffsetVerbs() {}
+}
