@@ -76,12 +76,12 @@ final class Browse {
     }
 
     private static JsonObject page(String topic, RecordPage read) {
-        List<Buffer> all = read.records();
+        List<RecordPage.Entry> all = read.entries();
         int shown = Math.min(ENTRIES_MAX, all.size());
-        long first = read.firstOffset();
+
         var entries = new JsonArray();
         for (int i = 0; i < shown; i++) {
-            entries.add(entry(first + i, StoredRecord.decode(all.get(i))));
+            entries.add(entry(all.get(i).offset(), StoredRecord.decode(all.get(i).record())));
         }
         return new JsonObject()
                 .put("topic", topic)
@@ -91,7 +91,11 @@ final class Browse {
                         "next",
                         new JsonObject()
                                 .put("segment", read.next().segment())
-                                .put("offset", first + shown));
+                                .put(
+                                        "offset",
+                                        shown < all.size()
+                                                ? all.get(shown).offset()
+                                                : read.next().offset()));
     }
 
     /** Leaves out what the record does not have. */

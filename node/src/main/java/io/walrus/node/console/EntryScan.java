@@ -11,6 +11,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.ClusterQuery;
+import io.walrus.node.plane.RecordPage;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
@@ -139,10 +140,8 @@ final class EntryScan {
                         (read, failure) -> {
                             if (failure != null) {
                                 notRead(next, Refusals.from(failure));
-                            } else if (read.records().isEmpty()) {
-                                fail("the reply has no data");
                             } else {
-                                take(read.records(), read.firstOffset());
+                                take(read, next, earlier);
                             }
                             return null;
                         },
@@ -162,26 +161,61 @@ final class EntryScan {
         }
     }
 
-    private void take(List<Buffer> entries, long firstInSegment) {
-        long bytes = entries.stream().mapToLong(Buffer::length).sum();
+    /**
+     * @param next the place of the next offset to examine
+     * @param earlier how many offsets before it the read began
+     */
+    private void take(RecordPage read, CursorPosition next, long earlier) {
+        // A read passes the end of a segment whose remaining offsets are all holes.
+        boolean isInSegment = read.next().segment() == next.segment();
+        List<RecordPage.Entry> entries = isInSegment ? read.entries() : List.of();
+        long end =
+                isInSegment
+                        ? read.next().offset()
+                        : partition.sealedCounts().getOrDefault(next.segment(), next.offset() + 1);
+        long bytes = entries.stream().mapToLong(entry -> entry.record().length()).sum();
         scannedBytes += bytes;
-        long first = StoredRecord.decode(entries.get(0)).topicOffset();
-        long next = (isBackward ? position - 1 : position) - first;
-        if (first == StoredRecord.NO_OFFSET || next < 0) {
+        if (read.missed() > 0 || lacksOffsets(entries)) {
             fail("the partition changed during the read; try again");
-        } else if (next >= entries.size()) {
-            chunkEntries = (int) Math.max(1, Math.min(entries.size(), (next + 1) / 2));
-            readBytes = readBytesMax;
+        } else if (end > next.offset()) {
+            long base = (isBackward ? position - 1 : position) - next.offset();
+            examineUpTo(
+                    isBackward ? base + next.offset() - earlier : Math.min(limit, base + end),
+                    entries,
+                    base);
+            planNextChunk(Math.max(1, bytes / Math.max(1, entries.size())));
+        } else if (entries.isEmpty()) {
+            fail("the reply has no data");
         } else {
-            int step = isBackward ? -1 : 1;
-            for (int i = (int) next;
-                    0 <= i && i < entries.size() && position != limit && !isFull();
-                    i += step) {
-                examine(entries.get(i), firstInSegment + i);
-                position += step;
-            }
-            planNextChunk(bytes / entries.size());
+            chunkEntries = (int) Math.max(1, Math.min(entries.size(), (earlier + 1) / 2));
+            readBytes = readBytesMax;
         }
+    }
+
+    private static boolean lacksOffsets(List<RecordPage.Entry> entries) {
+        return !entries.isEmpty()
+                && StoredRecord.decode(entries.get(0).record()).topicOffset()
+                        == StoredRecord.NO_OFFSET;
+    }
+
+    /**
+     * Moves the position to a boundary, unless the page fills up first.
+     *
+     * @param base the topic offset at which the entries' segment starts
+     */
+    private void examineUpTo(long boundary, List<RecordPage.Entry> entries, long base) {
+        for (int i = 0; i < entries.size(); i++) {
+            RecordPage.Entry entry = entries.get(isBackward ? entries.size() - 1 - i : i);
+            long offset = base + entry.offset();
+            if (Math.min(position, boundary) <= offset && offset < Math.max(position, boundary)) {
+                if (isFull()) {
+                    return;
+                }
+                examine(entry.record(), entry.offset());
+                position = isBackward ? offset : offset + 1;
+            }
+        }
+        position = boundary;
     }
 
     /** Leaves room for entries that are larger than the last ones. */

@@ -26,6 +26,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -77,18 +78,14 @@ public final class RoutedDataPlane implements DataPlane {
     @Override
     public Future<RecordPage> read(
             StoredTopic partition, CursorPosition from, int bytesMax, BooleanSupplier isWanted) {
-        var read =
-                new RecordCommand.Read(partition.name(), from.segment(), from.offset(), bytesMax);
+        var read = new PlacedRead(partition.name(), from.segment(), from.offset(), bytesMax);
         return router.call(
                         new PinnedCommand(partition.id(), 0, read), ReplyCodecs.VERBATIM, isWanted)
                 .map(
                         reply ->
                                 reply instanceof Reply.Batch batch
-                                        ? new RecordPage(
-                                                batch.entries(),
-                                                new CursorPosition(
-                                                        batch.nextSegment(), batch.nextOffset()))
-                                        : new RecordPage(List.of(), from));
+                                        ? RecordPage.in(batch)
+                                        : new RecordPage(List.of(), from, 0));
     }
 
     @Override

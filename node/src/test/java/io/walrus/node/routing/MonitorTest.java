@@ -89,6 +89,7 @@ class MonitorTest {
         long id = metadata.view().topic("events").orElseThrow().id();
         metadata.apply(new DeleteTopic("events", id));
         node.maintenance.onChange(new ViewChange(metadata.view(), Optional.of(Set.of("events"))));
+        node.maintenance.tick();
         node.maintenance.monitor();
         await().until(
                         () -> {
