@@ -14,6 +14,9 @@ import java.util.function.Supplier;
 /**
  * One partition of the offsets topic during one term. A change takes effect in its state only once
  * it is stored. Any thread may call; the lock keeps the changes in order.
+ *
+ * <p>Each rollover moves the coordinator, so these segments ignore the size limits of the node.
+ * They end at 32 MiB, or at three times the size of the snapshot if that is more.
  */
 public final class StoredOffsets implements Coordinator {
 

@@ -30,6 +30,13 @@ import org.jspecify.annotations.Nullable;
  * be recovered yet go last. One timer serves all of them, and runs only while there are any.
  *
  * <p>Thread-safe; nothing blocks. The lock guards the queues and the runs.
+ *
+ * <p>A leader starts a recovery of its own segment after a restart, when its copy is damaged, or
+ * when it has been unable to acknowledge for 1.5 seconds. It waits 5 seconds if its followers are
+ * live and another node can replace them.
+ *
+ * <p>{@code Recoveries} runs 512 recoveries at a time, so that they share requests, syncs and Raft
+ * entries. It starts with the topics that clients are waiting for.
  */
 final class Recoveries {
 

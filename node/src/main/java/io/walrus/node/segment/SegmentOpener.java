@@ -25,6 +25,21 @@ import java.util.function.Predicate;
  * <p>The cluster moves an unused segment to another leader without asking its replicas. Such a
  * segment is therefore opened only after this node's view shows that it is no longer unused.
  * Thread-safe; nothing blocks.
+ *
+ * <p>An open segment exists only in the metadata until the first append or the first move of the
+ * shared cursor needs it ({@code SegmentOpener}). It is marked as unused if it follows a takeover,
+ * a drain, a restart, a change in the number of replicas, or an empty segment. The leader must
+ * clear that mark with {@code UseSegment}, and see the result in its own view, before it writes. A
+ * topic's first segment and the successor of a full one start as used, so busy topics do not pay
+ * for this Raft write.
+ *
+ * <p>When the leader of an unused segment must be replaced, {@code BeginSeal} moves the segment: it
+ * keeps its number, and gets a new epoch, leader and replicas. Raft orders the two commands, and
+ * both state the epoch that they expect, so a segment is moved only if nothing can have been
+ * written to it. If the segment is marked as used but its running leader has never opened the
+ * writer, that leader seals it as empty, in the metadata only. However many failovers an idle topic
+ * goes through, it gains at most two segments. The segments that store the state of groups are
+ * never moved, because a coordinator is bound to a segment number.
  */
 public final class SegmentOpener implements SegmentDemand {
 

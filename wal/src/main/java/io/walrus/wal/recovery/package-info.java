@@ -3,6 +3,11 @@
  * tail files, finds the end of each stream, cuts torn writes and reports damage. Doing it twice
  * changes nothing.
  *
+ * <p>Recovery reads only the files that may not be durable. If it finds an incomplete frame that is
+ * followed by valid data, it checks two conditions: nothing after that position was ever durable,
+ * and the bytes look like a write that never reached the disk. If both hold, the topic ends there
+ * and the truncation is reported. Otherwise, recovery reports damage.
+ *
  * <p>This package is internal and can change in any release.
  */
 package io.walrus.wal.recovery;

@@ -30,6 +30,10 @@ import java.util.function.LongSupplier;
  * earlier releases do not answer; without a majority the whole lease is waited for.
  *
  * <p>Runs on the owning thread, except where a method says otherwise.
+ *
+ * <p>Every lease was confirmed by a majority, so the new leader asks a majority when they last
+ * heard from an earlier leader, and counts the 1,500 ms from then. Without a majority of answers,
+ * it counts from its election.
  */
 public final class EarlierLeaders {
     private static final long ANSWER_MILLIS = 500;
