@@ -1,6 +1,7 @@
 package io.walrus.client;
 
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,7 +29,7 @@ final class RangeReads {
     }
 
     private final PullStream<Entry> stream;
-    private final RetryPolicy.Timer timer;
+    private final Vertx vertx;
     private final PartitionReader named;
 
     /** The ranges without a buffered entry. Nothing is delivered until they have been read. */
@@ -47,11 +48,11 @@ final class RangeReads {
      */
     RangeReads(
             PullStream<Entry> stream,
-            RetryPolicy.Timer timer,
+            Vertx vertx,
             PartitionReader named,
             Map<PartitionReader, Place> ends) {
         this.stream = stream;
-        this.timer = timer;
+        this.vertx = vertx;
         this.named = named;
         ends.forEach((reader, end) -> due.add(new Range(reader, end)));
     }
@@ -59,7 +60,7 @@ final class RangeReads {
     /** Makes one request, and returns the entries whose turn is then certain. */
     Future<List<Entry>> pull() {
         return RetryPolicy.REPEATABLE
-                .retry(timer, this::step)
+                .retry(vertx, this::step)
                 .map(done -> merge())
                 .otherwise(
                         failure -> {

@@ -1,18 +1,17 @@
 package io.walrus.client;
 
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
@@ -45,20 +44,17 @@ public final class RetryPolicy {
 
         /** Returns a future that succeeds after this many milliseconds. */
         Future<?> pause(long millis);
+    }
 
-        /** Returns the system's clock, with the timers of a Vert.x instance. */
-        static Timer of(Vertx vertx) {
-            return new Timer() {
-                @Override
-                public long nanoTime() {
-                    return System.nanoTime();
-                }
+    private record VertxTimer(Vertx vertx) implements Timer {
+        @Override
+        public long nanoTime() {
+            return System.nanoTime();
+        }
 
-                @Override
-                public Future<?> pause(long millis) {
-                    return vertx.timer(millis, TimeUnit.MILLISECONDS);
-                }
-            };
+        @Override
+        public Future<?> pause(long millis) {
+            return vertx.timer(millis, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -102,54 +98,28 @@ public final class RetryPolicy {
     }
 
     /**
-     * Makes a request until it succeeds, or until this policy gives up.
+     * Makes a request until it succeeds, or until this policy gives up. A result that is a {@link
+     * Reply.Err}, as from {@link WalrusClient#send}, is retried like a failure with its code.
      *
      * @param request calls a method of the client, such as {@code () -> client.end("orders")}
      * @return a future with the outcome of the last attempt
      */
+    public <T> Future<T> retry(Vertx vertx, Supplier<Future<T>> request) {
+        return retry(new VertxTimer(vertx), request);
+    }
+
+    /** Like {@link #retry(Vertx, Supplier)}, with another clock. */
     public <T> Future<T> retry(Timer timer, Supplier<Future<T>> request) {
         long startNanos = timer.nanoTime();
         var unknownSegments = new AtomicInteger();
-        return retry(
-                request,
-                timer::pause,
-                (failure, retries) ->
-                        timer.nanoTime() - startNanos <= REPEAT_NANOS
-                                && allowsRetry(
-                                        failure,
-                                        isUnknownSegment(failure)
-                                                ? unknownSegments.getAndIncrement()
-                                                : retries));
-    }
-
-    /**
-     * Retries a protocol command like {@link #retry(Timer, Supplier)}.
-     *
-     * @param send sends it once, as {@link WalrusClient#send} does
-     * @return a future with the last reply, which may be a {@link Reply.Err}
-     */
-    public <C extends Command> Future<Reply> send(
-            Timer timer, C command, Function<C, Future<Reply>> send) {
-        var refusal = new AtomicReference<Reply.Err>();
-        Function<Reply, Reply> throwIfRefused =
-                reply -> {
-                    if (reply instanceof Reply.Err err) {
-                        refusal.set(err);
-                        throw WalrusClientException.refused(command, err);
-                    }
-                    return reply;
+        BiPredicate<Throwable, Integer> isAllowed =
+                (failure, retries) -> {
+                    int alike =
+                            isUnknownSegment(failure) ? unknownSegments.getAndIncrement() : retries;
+                    return timer.nanoTime() - startNanos <= REPEAT_NANOS
+                            && allowsRetry(failure, alike);
                 };
-        return retry(
-                        timer,
-                        () -> {
-                            refusal.set(null);
-                            return send.apply(command).map(throwIfRefused);
-                        })
-                .recover(
-                        failure ->
-                                refusal.get() == null
-                                        ? Future.failedFuture(failure)
-                                        : Future.succeededFuture(refusal.get()));
+        return new Attempts<>(request, timer::pause, isAllowed).start();
     }
 
     /** Sends a worker's request until it succeeds, may not be retried, or is no longer wanted. */
@@ -158,38 +128,62 @@ public final class RetryPolicy {
             ClientMetrics metrics,
             BooleanSupplier isWanted,
             Supplier<Future<?>> request) {
-        return retry(
-                () -> request.get().<Void>mapEmpty(),
+        LongFunction<Future<?>> pause =
                 millis -> {
                     metrics.retried(ClientMetrics.Retry.ACKNOWLEDGEMENT);
                     return Contexts.delay(context, millis);
-                },
-                (failure, retries) -> allowsRetry(failure, retries) && isWanted.getAsBoolean());
+                };
+        return new Attempts<Void>(
+                        () -> request.get().mapEmpty(),
+                        pause,
+                        (failure, retries) ->
+                                allowsRetry(failure, retries) && isWanted.getAsBoolean())
+                .start();
     }
 
-    private <T> Future<T> retry(
-            Supplier<Future<T>> request,
-            LongFunction<Future<?>> pause,
-            BiPredicate<Throwable, Integer> isAllowed) {
-        Promise<T> outcome = Promise.promise();
-        new Runnable() {
-            private int retries;
+    /** The attempts of one request, which follow one another. */
+    private final class Attempts<T> {
+        private final Supplier<Future<T>> request;
+        private final LongFunction<Future<?>> pause;
+        private final BiPredicate<Throwable, Integer> isAllowed;
+        private final Promise<T> outcome = Promise.promise();
+        private int retries;
 
-            @Override
-            public void run() {
-                request.get().onComplete(outcome::complete, this::retryOrFail);
-            }
+        Attempts(
+                Supplier<Future<T>> request,
+                LongFunction<Future<?>> pause,
+                BiPredicate<Throwable, Integer> isAllowed) {
+            this.request = request;
+            this.pause = pause;
+            this.isAllowed = isAllowed;
+        }
 
-            private void retryOrFail(Throwable failure) {
-                if (isAllowed.test(failure, retries)) {
-                    pause.apply(pauseMillis(failure, retries++))
-                            .onComplete(elapsed -> run(), cancelled -> outcome.fail(failure));
-                } else {
-                    outcome.fail(failure);
-                }
+        Future<T> start() {
+            request.get().onComplete(this::onAnswer);
+            return outcome.future();
+        }
+
+        private void onAnswer(AsyncResult<T> answer) {
+            Throwable failure =
+                    answer.result() instanceof Reply.Err err
+                            ? WalrusClientException.refused(Verb.Effect.REPEATABLE, err)
+                            : answer.cause();
+            if (failure == null || !isAllowed.test(failure, retries)) {
+                outcome.handle(answer);
+                return;
             }
-        }.run();
-        return outcome.future();
+            pause.apply(pauseMillis(failure, retries++))
+                    .onComplete(elapsed -> repeat(), cancelled -> outcome.handle(answer));
+        }
+
+        /** Nobody would see an exception that is thrown in a timer. */
+        private void repeat() {
+            try {
+                request.get().onComplete(this::onAnswer);
+            } catch (RuntimeException thrown) {
+                outcome.tryFail(thrown);
+            }
+        }
     }
 
     Scope scope() {
@@ -198,7 +192,7 @@ public final class RetryPolicy {
 
     /** Whether the cause of a failure is expected to be temporary. */
     boolean isTransient(Throwable failure) {
-        if (scope == Scope.REPEATABLE && needsOperator(failure)) {
+        if (scope == Scope.REPEATABLE && isServerFault(failure)) {
             return false;
         }
         return WalrusClientException.mayRetry(failure)
@@ -206,11 +200,9 @@ public final class RetryPolicy {
                 || (scope != Scope.CURSOR && WalrusClientException.mayHaveHappened(failure));
     }
 
-    /** A fault of the server, or a feature that needs an upgrade, which has no code of its own. */
-    private static boolean needsOperator(Throwable failure) {
+    private static boolean isServerFault(Throwable failure) {
         return WalrusClientException.hasCode(failure, ErrorCode.INTERNAL)
-                || WalrusClientException.hasCode(failure, ErrorCode.UNRECOGNISED)
-                || String.valueOf(failure.getMessage()).contains("NODE_TOO_OLD");
+                || WalrusClientException.hasCode(failure, ErrorCode.UNRECOGNISED);
     }
 
     /** Whether to try again, given the number of retries that have already failed in this way. */

@@ -121,18 +121,16 @@ public final class TopicGroup {
     /** Retention may have removed the offset since the group was created, which must not matter. */
     private Future<Void> createAtOffset(TopicGroupOptions options) {
         return client.locate(topic, options.getStartOffset().orElseThrow())
-                .recover(
-                        failure ->
-                                WalrusClientException.hasCode(failure, ErrorCode.GONE)
-                                        ? state().transform(
-                                                        existing ->
-                                                                existing.succeeded()
-                                                                        ? Future.succeededFuture(
-                                                                                Place.FIRST)
-                                                                        : Future.failedFuture(
-                                                                                failure))
-                                        : Future.failedFuture(failure))
+                .recover(this::anyStartIfExists)
                 .compose(start -> create(new TopicGroupOptions(options).setStart(start)));
+    }
+
+    /** An existing group ignores its start. */
+    private Future<Place> anyStartIfExists(Throwable notLocated) {
+        Future<Place> failed = Future.failedFuture(notLocated);
+        return WalrusClientException.hasCode(notLocated, ErrorCode.GONE)
+                ? state().map(Place.FIRST).recover(missing -> failed)
+                : failed;
     }
 
     private Future<Void> createAtEnd(TopicGroupOptions options) {

@@ -137,7 +137,7 @@ public final class TopicReader implements ReadStream<Entry> {
                                                         0,
                                                         options),
                                         end));
-        return new RangeReads(stream, RetryPolicy.Timer.of(vertx), named, ends);
+        return new RangeReads(stream, vertx, named, ends);
     }
 
     private PartitionReader open(String name, long topicId, TopicReaderOptions start) {

@@ -145,8 +145,11 @@ public final class WalrusClientException extends RuntimeException {
 
     /** A request that the server answered with {@code ERR}. */
     static WalrusClientException refused(Command command, Reply.Err err) {
+        return refused(command.verb().effect(), err);
+    }
+
+    static WalrusClientException refused(Verb.Effect effect, Reply.Err err) {
         boolean isOpen = err.code().mayHaveHappened();
-        Verb.Effect effect = command.verb().effect();
         return new WalrusClientException(
                 Kind.REFUSED,
                 err.code(),

@@ -4,9 +4,11 @@ import static io.walrus.scripted.ScriptedServer.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NoSuchElementException;
 import org.junit.jupiter.api.Test;
 
 /** The policy for repeatable requests, on a clock that only its pauses advance. */
@@ -37,18 +39,23 @@ class RetryPolicyTest implements RetryPolicy.Timer {
     @Test
     void failureThatNeedsAnOperatorIsNotRetried() {
         assertThat(millisUntilGivingUp(ErrorCode.INTERNAL, "bug")).isZero();
-        assertThat(millisUntilGivingUp(ErrorCode.NO_LEADER, "NODE_TOO_OLD")).isZero();
+        assertThat(millisUntilGivingUp(ErrorCode.UNSUPPORTED, "NODE_TOO_OLD")).isZero();
         assertThat(millisUntilGivingUp(ErrorCode.FORBIDDEN, "no")).isZero();
+    }
+
+    @Test
+    void exceptionOfALaterAttemptFailsTheFuture() {
+        Iterator<Reply> replies = List.<Reply>of(new Reply.Err(ErrorCode.BUSY, "later")).iterator();
+
+        Future<Reply> outcome =
+                RetryPolicy.REPEATABLE.retry(this, () -> Future.succeededFuture(replies.next()));
+
+        assertThat(outcome.cause()).isInstanceOf(NoSuchElementException.class);
     }
 
     private long millisUntilGivingUp(ErrorCode code, String message) {
         Reply refusal = new Reply.Err(code, message);
-        assertThat(
-                        await(
-                                RetryPolicy.REPEATABLE.send(
-                                        this,
-                                        new Command.State("t"),
-                                        state -> Future.succeededFuture(refusal))))
+        assertThat(await(RetryPolicy.REPEATABLE.retry(this, () -> Future.succeededFuture(refusal))))
                 .isEqualTo(refusal);
         return nowMillis;
     }

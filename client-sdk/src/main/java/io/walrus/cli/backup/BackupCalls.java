@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -56,7 +57,7 @@ final class BackupCalls implements AutoCloseable {
 
         @Override
         public Future<?> pause(long millis) {
-            return connection.timer().pause(millis);
+            return connection.timer(millis);
         }
 
         @Override
@@ -119,18 +120,17 @@ final class BackupCalls implements AutoCloseable {
     /** Like {@link #call}, but returns the errors that the caller handles. */
     Reply ask(Command command, Set<ErrorCode> handled) {
         var attempts = new AtomicInteger();
+        Supplier<Future<Reply>> attempt =
+                () -> {
+                    if (attempts.getAndIncrement() > 0) {
+                        wasInterrupted = true;
+                    }
+                    return link.send(command);
+                };
         Reply reply =
                 ServerConnection.await(
                         RetryPolicy.REPEATABLE
-                                .send(
-                                        link,
-                                        command,
-                                        same -> {
-                                            if (attempts.getAndIncrement() > 0) {
-                                                wasInterrupted = true;
-                                            }
-                                            return link.send(same);
-                                        })
+                                .retry(link, attempt)
                                 .recover(BackupCalls::asTimeout));
         if (!(reply instanceof Reply.Err err) || handled.contains(err.code())) {
             return reply;

@@ -20,6 +20,8 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * A client for a thread that may block: one event loop under it, and as little else as possible, to
@@ -128,8 +130,9 @@ public final class ServerConnection implements AutoCloseable {
                 .getLong("topic_id", 0L);
     }
 
-    public RetryPolicy.Timer timer() {
-        return RetryPolicy.Timer.of(vertx);
+    /** Waits for a request that is safe to repeat, and retries it through a failover. */
+    public <T> T retry(Supplier<Future<T>> request) {
+        return await(RetryPolicy.REPEATABLE.retry(vertx, request));
     }
 
     /** Sends a command and waits for its reply, ERR included. */
@@ -139,7 +142,12 @@ public final class ServerConnection implements AutoCloseable {
 
     /** Waits a moment. */
     public void pause(long millis) {
-        await(timer().pause(millis));
+        await(timer(millis));
+    }
+
+    /** Returns a future that succeeds after this many milliseconds. */
+    public Future<?> timer(long millis) {
+        return vertx.timer(millis, TimeUnit.MILLISECONDS);
     }
 
     /** The JSON object of a reply; anything else is reported as an error of the server. */

@@ -1,5 +1,6 @@
 package io.walrus.cli.transfer;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.EntryQueue;
@@ -12,7 +13,6 @@ import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Entry;
 import io.walrus.client.Place;
-import io.walrus.client.RetryPolicy;
 import io.walrus.client.TopicReader;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -184,28 +184,20 @@ public final class TopicExportCommand implements Runnable {
             Map<Integer, EntryLine> lasts) {
         var unmatched = new TreeMap<>(lasts);
         var ranges = new ArrayList<Range>();
-        partitions
-                .states(connection)
-                .forEach(
-                        (name, state) -> {
-                            long topicId = TopicPartitions.idIn(state);
-                            EntryLine last = unmatched.remove(Partition.of(name).index());
-                            if (last != null) {
-                                checkIsOf(connection, name, topicId, last);
-                            }
-                            Place start =
-                                    last == null
-                                            ? start(connection, name, from)
-                                            : new Place(
-                                                    last.place().segment(),
-                                                    last.place().offset() + 1);
-                            Place end =
-                                    ServerConnection.await(
-                                            RetryPolicy.REPEATABLE.retry(
-                                                    connection.timer(),
-                                                    () -> connection.client().end(name)));
-                            ranges.add(new Range(name, topicId, start, end));
-                        });
+        for (Map.Entry<String, JsonObject> state : partitions.states(connection).entrySet()) {
+            String name = state.getKey();
+            long topicId = TopicPartitions.idIn(state.getValue());
+            EntryLine last = unmatched.remove(Partition.of(name).index());
+            if (last != null) {
+                checkIsOf(connection, name, topicId, last);
+            }
+            Place start =
+                    last == null
+                            ? start(connection, name, from)
+                            : new Place(last.place().segment(), last.place().offset() + 1);
+            Place end = connection.retry(() -> connection.client().end(name));
+            ranges.add(new Range(name, topicId, start, end));
+        }
         if (!unmatched.isEmpty()) {
             throw new CliFailure(
                     ExitCode.USAGE,
@@ -242,8 +234,8 @@ public final class TopicExportCommand implements Runnable {
 
     /** A reader skips removed entries, and can count them only while the cluster remembers them. */
     private static boolean isRemoved(ServerConnection connection, String name, Place place) {
-        return connection.ask(new Command.ReadTimed(name, place.segment(), place.offset(), 1))
-                        instanceof Reply.Err err
+        var read = new Command.ReadTimed(name, place.segment(), place.offset(), 1);
+        return connection.retry(() -> connection.client().send(read)) instanceof Reply.Err err
                 && err.code() == ErrorCode.GONE;
     }
 
