@@ -1,17 +1,13 @@
 package io.walrus.cli.backup;
 
-import java.io.BufferedOutputStream;
+import io.walrus.cli.output.AtomicFile;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Locale;
@@ -27,12 +23,6 @@ final class BackupFiles {
     private static final String FILE_MODE = "rw-------";
     private static final String DIRECTORY_MODE = "rwx------";
 
-    /** The contents of a file. */
-    @FunctionalInterface
-    interface Contents {
-        void write(OutputStream out) throws IOException;
-    }
-
     private BackupFiles() {}
 
     /** Opens a file for writing, and creates it if necessary. */
@@ -40,28 +30,17 @@ final class BackupFiles {
         return FileChannel.open(
                 file,
                 Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-                mode(file, FILE_MODE));
+                AtomicFile.mode(file, FILE_MODE));
     }
 
     /** Starts a file that is later renamed, in place of any that a crash has left. */
     static FileChannel openTemporary(Path file) throws IOException {
-        Files.deleteIfExists(file);
-        return open(file);
+        return AtomicFile.create(file, AtomicFile.mode(file, FILE_MODE));
     }
 
     /** Writes a file so that a crash leaves either all of it or what was there before. */
-    static void write(Path file, Contents contents) throws IOException {
-        Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
-        try (FileChannel channel = openTemporary(temporary)) {
-            var out = new BufferedOutputStream(Channels.newOutputStream(channel));
-            contents.write(out);
-            out.flush();
-            channel.force(true);
-        } catch (IOException failure) {
-            Files.deleteIfExists(temporary);
-            throw failure;
-        }
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    static void write(Path file, AtomicFile.Contents contents) throws IOException {
+        AtomicFile.write(file, ".tmp", contents, AtomicFile.mode(file, FILE_MODE));
         sync(file.toAbsolutePath().resolveSibling("."));
     }
 
@@ -71,7 +50,7 @@ final class BackupFiles {
             if (!Files.isDirectory(parent)) {
                 Files.createDirectories(parent);
             }
-            Files.createDirectories(dir, mode(dir, DIRECTORY_MODE));
+            Files.createDirectories(dir, AtomicFile.mode(dir, DIRECTORY_MODE));
             sync(parent);
         }
     }
@@ -86,14 +65,6 @@ final class BackupFiles {
         } catch (UnsupportedOperationException | FileSystemException notPossible) {
             // The file system has no such permissions, or the path belongs to another user.
         }
-    }
-
-    private static FileAttribute<?>[] mode(Path path, String mode) {
-        return path.getFileSystem().supportedFileAttributeViews().contains("posix")
-                ? new FileAttribute<?>[] {
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))
-                }
-                : new FileAttribute<?>[0];
     }
 
     /** Windows cannot open a directory, and a parent need not be readable. */

@@ -1,13 +1,13 @@
 package io.walrus.cli.backup;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.cli.output.AtomicFile;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -229,7 +229,7 @@ final class BlockStore implements AutoCloseable {
         if (current != null) {
             current.finish();
             current.close();
-            Files.move(unfinished, lastPack(), StandardCopyOption.ATOMIC_MOVE);
+            AtomicFile.rename(unfinished, lastPack());
             current = null;
             written.add(lastPack());
         }

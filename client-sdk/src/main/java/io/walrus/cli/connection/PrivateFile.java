@@ -1,12 +1,13 @@
 package io.walrus.cli.connection;
 
+import io.walrus.cli.output.AtomicFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.UUID;
 
 /**
  * Files in the home directory that only their owner may read. Without POSIX permissions, as on
@@ -14,19 +15,19 @@ import java.nio.file.attribute.PosixFilePermissions;
  */
 public final class PrivateFile {
 
+    private static final String MODE = "rw-------";
+
     private PrivateFile() {}
 
     /** Replaces a file atomically. Its text is never readable by others, not even for a moment. */
     static void write(Path file, String text) throws IOException {
-        Path directory = Files.createDirectories(file.toAbsolutePath().resolveSibling(""));
-        Path next = Files.createTempFile(directory, ".", ".new");
-        try {
-            restrict(next);
-            Files.writeString(next, text, StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
-            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
-        } finally {
-            Files.deleteIfExists(next);
-        }
+        Files.createDirectories(file.toAbsolutePath().resolveSibling(""));
+        // Several commands may write the same file at once.
+        AtomicFile.write(
+                file,
+                "." + UUID.randomUUID() + ".new",
+                out -> out.write(text.getBytes(StandardCharsets.UTF_8)),
+                AtomicFile.mode(file, MODE));
     }
 
     /** Creates a file if it is missing, and takes all access to it from other users. */
@@ -35,7 +36,7 @@ public final class PrivateFile {
             Files.createFile(file);
         }
         if (Files.isRegularFile(file) && !isPrivate(file)) {
-            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(MODE));
         }
     }
 

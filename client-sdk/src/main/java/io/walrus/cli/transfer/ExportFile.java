@@ -1,5 +1,6 @@
 package io.walrus.cli.transfer;
 
+import io.walrus.cli.output.AtomicFile;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,7 +9,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.util.zip.GZIPOutputStream;
@@ -17,6 +17,7 @@ import java.util.zip.GZIPOutputStream;
 final class ExportFile implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 64 << 10;
+    private static final String COPY_SUFFIX = ".new";
 
     private final Path file;
     private final FileChannel channel;
@@ -61,20 +62,23 @@ final class ExportFile implements AutoCloseable {
     /** A gzip member cannot be shortened in place, so a durable copy replaces the file. */
     private static void rewrite(GzipFile gzip, long bytes) throws IOException {
         Path file = gzip.path().toRealPath();
-        Path copy = file.resolveSibling(file.getFileName() + ".new");
-        Files.deleteIfExists(copy);
-        try {
-            try (InputStream in = gzip.open(bytes);
-                    var target = new ExportFile(copy, true)) {
-                var view = Files.getFileAttributeView(copy, PosixFileAttributeView.class);
-                if (view != null) {
-                    view.setPermissions(Files.getPosixFilePermissions(file));
-                }
-                in.transferTo(target.out);
-            }
-            Files.move(copy, file, StandardCopyOption.ATOMIC_MOVE);
-        } finally {
-            Files.deleteIfExists(copy);
+        AtomicFile.write(
+                file,
+                COPY_SUFFIX,
+                out -> {
+                    copyPermissions(file, file.resolveSibling(file.getFileName() + COPY_SUFFIX));
+                    var zipped = new GZIPOutputStream(out, BUFFER_BYTES);
+                    try (InputStream in = gzip.open(bytes)) {
+                        in.transferTo(zipped);
+                    }
+                    zipped.finish();
+                });
+    }
+
+    private static void copyPermissions(Path from, Path to) throws IOException {
+        var view = Files.getFileAttributeView(to, PosixFileAttributeView.class);
+        if (view != null) {
+            view.setPermissions(Files.getPosixFilePermissions(from));
         }
     }
 

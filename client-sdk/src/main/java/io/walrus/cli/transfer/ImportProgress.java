@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.output.AtomicFile;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.ExitCode;
@@ -11,14 +12,8 @@ import io.walrus.client.AppendId;
 import io.walrus.client.KeyedEntry;
 import io.walrus.protocol.Partitioner;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -189,20 +184,6 @@ record ImportProgress(
                         .put("partitions", routing.partitions())
                         .put("repartitions", routing.repartitions())
                         .put("others", others);
-        Path next = file.resolveSibling(file.getFileName() + ".new");
-        try (FileChannel channel =
-                FileChannel.open(
-                        next,
-                        StandardOpenOption.CREATE,
-                        StandardOpenOption.TRUNCATE_EXISTING,
-                        StandardOpenOption.WRITE)) {
-            channel.write(ByteBuffer.wrap(json.encode().getBytes(StandardCharsets.UTF_8)));
-            channel.force(true);
-        }
-        try {
-            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
-        } catch (AtomicMoveNotSupportedException simple) {
-            Files.move(next, file, StandardCopyOption.REPLACE_EXISTING);
-        }
+        AtomicFile.write(file, ".new", out -> out.write(json.toBuffer().getBytes()));
     }
 }
