@@ -19,7 +19,8 @@ import java.util.Objects;
  * <p>Entries that are written together form a batch, which shares one future and is stored
  * atomically in each partition. Entries are routed by key, and each partition stores them in the
  * order of the writes. After a write has failed, the writer rejects all further writes so that no
- * gap goes unnoticed. Later writes that were already in flight may still be stored.
+ * gap goes unnoticed, and fails those that it has not sent. Later writes that were already in
+ * flight may still be stored.
  *
  * <p>Writes may come from any thread. Handlers run and futures complete on the context that created
  * the writer. If the writer's verticle is undeployed, a lingering batch is sent immediately.
@@ -247,14 +248,21 @@ public final class TopicWriter implements WriteStream<Buffer> {
 
     private void settleHere(WriterBatch batch, Throwable cause) {
         Handler<Throwable> toTell = null;
+        WriterBatch unsent = null;
         synchronized (this) {
             queueBytes -= batch.weight();
             if (cause != null && failure == null) {
                 failure = cause;
                 toTell = exceptionHandler;
+                unsent = gathering;
+                gathering = null;
             }
         }
         batch.settle(cause);
+        if (unsent != null) {
+            // It would be stored after a gap that is already known.
+            settleHere(unsent, cause);
+        }
         call(toTell, cause);
         drainIfLow();
         completeIfDone();

@@ -1,6 +1,5 @@
 package io.walrus.cli.entry;
 
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.WalrusCommand;
@@ -165,7 +164,7 @@ public final class PutCommand implements Runnable {
         }
         options.check(spec.commandLine(), isArgument || input.isWhole());
         input.check(spec.commandLine());
-        Limits.check(spec.commandLine(), "--batch", batch == null ? 1 : batch, 1, BATCH_MAX);
+        Limits.check(spec.commandLine(), "--batch", batchLines(), 1, BATCH_MAX);
         Limits.check(spec.commandLine(), "--rate", rate == null ? 1 : rate, 1, Integer.MAX_VALUE);
     }
 
@@ -267,25 +266,21 @@ public final class PutCommand implements Runnable {
             long sizeBytes,
             String source) {
         var tally = new PutTally();
-        int batchLines = batch == null ? 1 : batch;
-        TopicWriter writer =
-                connection
-                        .client()
-                        .writer(
-                                name,
-                                new TopicWriterOptions()
-                                        .setBatchEntriesMax(batchLines)
-                                        .setBatchBytesMax(BATCH_BYTES_MAX)
-                                        .setQueueBytesMax(batchLines == 1 ? 1 << 20 : 4 << 20)
-                                        // A batch is flushed as soon as the input has no further
-                                        // line.
-                                        .setLingerMillis(Integer.MAX_VALUE));
+        // The writer must send a batch only when it is complete or flushed, because a batch is
+        // atomic.
+        var batches =
+                new TopicWriterOptions()
+                        .setBatchEntriesMax(batchLines())
+                        .setBatchBytesMax(BATCH_BYTES_MAX)
+                        .setQueueBytesMax(Integer.MAX_VALUE)
+                        .setLingerMillis(Integer.MAX_VALUE);
+        TopicWriter writer = connection.client().writer(name, batches);
         var atSignal = new ShutdownHook(() -> root.note(tally.toString()), 0);
         try (Progress progress = Progress.ofInput(root.streams(), "put", sizeBytes)) {
             LineSource lines = input.lines(in, root::note);
             Optional<String> invalid;
             try {
-                invalid = write(lines, writer, batchLines, tally, progress);
+                invalid = write(lines, writer, tally, progress);
             } finally {
                 ServerConnection.await(writer.end().otherwiseEmpty());
             }
@@ -307,21 +302,10 @@ public final class PutCommand implements Runnable {
 
     /** Writes lines until one fails, and returns what is wrong with the last if it is invalid. */
     private Optional<String> write(
-            LineSource lines, TopicWriter writer, int batchLines, PutTally tally, Progress progress)
+            LineSource lines, TopicWriter writer, PutTally tally, Progress progress)
             throws IOException {
-        RateLimiter pace = pace();
-        int gathered = 0;
+        var gathered = new Batch(writer);
         for (byte[] line = lines.next(); line != null; line = lines.next()) {
-            if (gathered == 0) {
-                pace.await(0);
-            }
-            if (writer.writeQueueFull()) {
-                ServerConnection.await(
-                        Future.future(room -> writer.drainHandler(drained -> room.tryComplete())));
-            }
-            if (tally.hasFailed()) {
-                break;
-            }
             if (options.skips(line)) {
                 tally.skipped();
             } else {
@@ -331,23 +315,69 @@ public final class PutCommand implements Runnable {
                 } catch (IllegalArgumentException invalid) {
                     return Optional.of(invalid.getMessage());
                 }
+                int bytes =
+                        (record.isPlain() ? record.payload() : RecordFormat.encode(record))
+                                .length();
+                gathered.add(bytes);
+                if (!tally.trySend(bytes)) {
+                    break;
+                }
                 long number = lines.lineNumber();
-                int bytes = line.length + 1;
-                tally.sent();
+                int inputBytes = line.length + 1;
                 writer.writeRecord(record)
                         .onComplete(
                                 done -> {
-                                    tally.settled(number, done.cause());
-                                    progress.step(bytes);
+                                    tally.settled(number, bytes, done.cause());
+                                    progress.step(inputBytes);
                                 });
-                gathered++;
             }
-            if (gathered == batchLines || !lines.hasMoreNow()) {
-                writer.flush();
-                pace.await(gathered);
-                gathered = 0;
+            if (gathered.isFull() || !lines.hasMoreNow()) {
+                gathered.send();
             }
         }
         return Optional.empty();
+    }
+
+    /**
+     * Counts the lines that the writer has gathered, so that the rate applies to whole requests.
+     */
+    private final class Batch {
+        private final TopicWriter writer;
+        private final RateLimiter pace = pace();
+        private int lines;
+        private int bytes;
+
+        Batch(TopicWriter writer) {
+            this.writer = writer;
+        }
+
+        /** Makes room for a line. The first line of a batch waits until the rate allows it. */
+        void add(int lineBytes) {
+            if (bytes + Integer.BYTES + lineBytes > BATCH_BYTES_MAX) {
+                send();
+            }
+            if (lines == 0) {
+                pace.await(0);
+            }
+            lines++;
+            bytes += Integer.BYTES + lineBytes;
+        }
+
+        boolean isFull() {
+            return lines == batchLines();
+        }
+
+        void send() {
+            if (lines > 0) {
+                writer.flush();
+                pace.await(lines);
+                lines = 0;
+                bytes = 0;
+            }
+        }
+    }
+
+    private int batchLines() {
+        return batch == null ? 1 : batch;
     }
 }

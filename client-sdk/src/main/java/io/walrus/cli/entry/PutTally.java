@@ -1,15 +1,23 @@
 package io.walrus.cli.entry;
 
 import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
 import io.walrus.client.WalrusClientException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts what became of the lines of a {@code put}. The lock guards the counts, because replies
- * arrive on the client's event loop.
+ * Counts what became of the lines of a {@code put}, and limits those in flight. The lock guards the
+ * counts, because replies arrive on the client's event loop.
  */
 final class PutTally {
 
+    /** It also bounds the number of lines whose outcome a lost connection leaves unknown. */
+    static final int IN_FLIGHT_LINES_MAX = 4_096;
+
+    private static final int IN_FLIGHT_BYTES_MAX = 16 << 20;
+
+    private long inFlightLines;
+    private long inFlightBytes;
     private long sent;
     private long acknowledged;
     private long unknown;
@@ -21,14 +29,34 @@ final class PutTally {
         skipped++;
     }
 
-    synchronized void sent() {
+    /** Waits for room and counts a line as sent. Returns false instead once a line has failed. */
+    synchronized boolean trySend(int bytes) {
+        try {
+            while (failure == null
+                    && (inFlightLines >= IN_FLIGHT_LINES_MAX
+                            || inFlightBytes >= IN_FLIGHT_BYTES_MAX)) {
+                wait();
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new CliFailure(ExitCode.UNREACHABLE, "interrupted");
+        }
+        if (failure != null) {
+            return false;
+        }
         sent++;
+        inFlightLines++;
+        inFlightBytes += bytes;
+        return true;
     }
 
     /**
      * @param cause null if the line was acknowledged
      */
-    synchronized void settled(long line, @Nullable Throwable cause) {
+    synchronized void settled(long line, int bytes, @Nullable Throwable cause) {
+        inFlightLines--;
+        inFlightBytes -= bytes;
+        notifyAll();
         if (cause == null) {
             acknowledged++;
             return;
@@ -39,10 +67,6 @@ final class PutTally {
             failure = failed;
             failedLine = line;
         }
-    }
-
-    synchronized boolean hasFailed() {
-        return failure != null;
     }
 
     /** Fails the command with the first line that was not acknowledged, if there is one. */
