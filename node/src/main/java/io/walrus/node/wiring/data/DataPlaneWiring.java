@@ -48,6 +48,7 @@ import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.topic.TopicChanges;
+import io.walrus.node.verb.EntryProbe;
 import io.walrus.node.verb.LongPolls;
 import io.walrus.node.verb.Losses;
 import io.walrus.node.verb.NativeVerbs;
@@ -214,16 +215,12 @@ public final class DataPlaneWiring {
 
         var longPolls =
                 new LongPolls(
-                        self,
+                        new EntryProbe(self, metadata, store, peers, cursors, watches),
                         metadata,
-                        store,
-                        peers,
-                        cursors,
                         rollover,
                         groups,
                         router.failing(),
                         waiters,
-                        watches,
                         scheduler);
         this.handlers =
                 new RequestHandlers(
