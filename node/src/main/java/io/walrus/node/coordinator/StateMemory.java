@@ -15,6 +15,7 @@ public final class StateMemory {
     private final AtomicLong usedBytes = new AtomicLong();
     private final FailureLog full = new FailureLog(() -> "growing the state of coordinators");
     private final String whenFull;
+    private volatile Runnable whenBelowLimit = () -> {};
 
     /**
      * @param whenFull is logged at the limit, and tells an operator what to do
@@ -29,6 +30,11 @@ public final class StateMemory {
         return new StateMemory(Long.MAX_VALUE, "");
     }
 
+    /** Sets what runs each time that the use falls below the limit. It must not block. */
+    public void whenBelowLimit(Runnable listener) {
+        whenBelowLimit = listener;
+    }
+
     /** Returns whether a state of this size may grow. */
     public boolean mayGrow(long bytes) {
         return bytes < SMALL_STATE_BYTES || Math.max(bytes, usedBytes.get()) < bytesMax;
@@ -36,8 +42,12 @@ public final class StateMemory {
 
     /** Records that a state has grown or shrunk by this many bytes. */
     void add(long bytes) {
-        if (usedBytes.addAndGet(bytes) < bytesMax) {
+        long used = usedBytes.addAndGet(bytes);
+        if (used < bytesMax) {
             full.succeeded();
+            if (used - bytes >= bytesMax) {
+                whenBelowLimit.run();
+            }
         } else {
             full.failed(
                     "the limit of %d MiB is reached, so %s".formatted(bytesMax >> 20, whenFull));

@@ -39,10 +39,15 @@ final class GroupCoordinator implements Coordinator {
     private final Supplier<ClusterMetadata> view;
     private final GroupClock clock;
     private final MissedEntries missed;
+    private final ReadAhead ahead;
     private final DeadLetterWriter letters;
     private final TakeQueue takes;
     private final Redrive redrive;
     private final WorkSignal work;
+
+    /** Whether workers wait for the group to have room for new entries. */
+    private volatile boolean awaitsRoom;
+
     private volatile boolean hasLeftWallClock;
     private volatile long lastTakeMillis = NEVER;
     private volatile long lastAckMillis = NEVER;
@@ -62,7 +67,7 @@ final class GroupCoordinator implements Coordinator {
         this.view = view;
         this.clock = clock;
         this.missed = new MissedEntries(store, group.topic(), view, clock::millis);
-        var ahead = new ReadAhead(store, entries, missed, memory);
+        this.ahead = new ReadAhead(store, entries, missed, memory);
         var reader = new PendingReader(store, entries, deadLetters);
         this.letters =
                 new DeadLetterWriter(
@@ -291,8 +296,10 @@ final class GroupCoordinator implements Coordinator {
     }
 
     /**
-     * Completes when a TAKE may find an entry, when the term ends, or after about that time. It may
-     * complete although nothing can be delivered.
+     * Completes when a TAKE may find an entry, or when the term ends. It may complete although
+     * nothing can be delivered.
+     *
+     * @param millisMax limits the WAIT for the topic's next entry
      */
     CompletionStage<Void> awaitWork(int millisMax) {
         CompletionStage<Void> signalled = work.next();
@@ -300,6 +307,9 @@ final class GroupCoordinator implements Coordinator {
         Optional<TopicMetadata> topic = group.topic().knownIn(view.get());
         if (topic.isEmpty() || !store.isCreated() || needsWorkers()) {
             work.signal();
+        } else if (!ahead.hasRoom()) {
+            awaitsRoom = true;
+            signalIfRoom();
         } else {
             work.signalAtEntry(
                     TopicReads.skipSealedEnds(
@@ -307,6 +317,14 @@ final class GroupCoordinator implements Coordinator {
                     millisMax);
         }
         return signalled;
+    }
+
+    /** Whatever makes room leads to a tick: a stored change, or memory that others release. */
+    private void signalIfRoom() {
+        if (awaitsRoom && ahead.hasRoom()) {
+            awaitsRoom = false;
+            work.signal();
+        }
     }
 
     /** Returns whether waiting workers should ask again, here or at the next coordinator. */
@@ -335,6 +353,7 @@ final class GroupCoordinator implements Coordinator {
         if (needsWorkers()) {
             work.signal();
         }
+        signalIfRoom();
         hasLeftWallClock = clock.hasLeftWallClock();
         // Claimed and blocked entries have due times that never come.
         long delayMillis = nextMillis < Long.MAX_VALUE / 2 ? nextMillis - clock.millis() : IDLE;

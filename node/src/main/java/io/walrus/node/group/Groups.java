@@ -117,6 +117,7 @@ public final class Groups {
                         stateBytesMax,
                         "large groups deliver no new entries; let the workers acknowledge some, or give the node a larger heap");
         this.terms = runtime.newTerms(LIMITS, states);
+        states.whenBelowLimit(terms::wakeAll);
         this.metadata = metadata;
         this.node = node;
         this.memory = new GroupMemory(readAhead, states, scheduler);
@@ -213,10 +214,11 @@ public final class Groups {
     }
 
     /**
-     * Completes when a TAKE of the group may find an entry, or after about that time. It completes
-     * at once if this node has not loaded the group.
+     * Completes when a TAKE of the group may find an entry, and at once if this node has not loaded
+     * the group. The caller needs a time-out of its own.
      *
      * @param own the name of the group's own topic
+     * @param millisMax limits the WAIT for the topic's next entry, which all callers share
      */
     public CompletionStage<Void> awaitWork(String own, int millisMax) {
         return terms.loaded(own)

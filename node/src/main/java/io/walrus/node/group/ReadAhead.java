@@ -57,9 +57,7 @@ final class ReadAhead {
     CompletionStage<List<PlacedEntry>> read(int wanted, int bytesWanted) {
         missed.skipRemoved();
         int sought = hasDelays ? EntrySource.ENTRIES_MAX : wanted;
-        int room =
-                store.with(
-                        state -> memory.mayGrow(state.pending().bytes()) ? state.room(sought) : 0);
+        int room = room(sought);
         long next = store.with(GroupState::next);
         if (room == 0) {
             return CompletableFuture.completedFuture(List.of());
@@ -85,6 +83,16 @@ final class ReadAhead {
                                     : CompletableFuture.completedFuture(
                                             first(found.entries(), room));
                         });
+    }
+
+    /** Whether the group may take on another new entry. */
+    boolean hasRoom() {
+        return room(1) > 0;
+    }
+
+    private int room(int wanted) {
+        return store.with(
+                state -> memory.mayGrow(state.pending().bytes()) ? state.room(wanted) : 0);
     }
 
     /** The kept entries from a place on; none unless they include all that follow it. */

@@ -1,5 +1,6 @@
 package io.walrus.node.verb;
 
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
@@ -19,6 +20,7 @@ import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -165,10 +167,11 @@ public final class LongPolls {
     private void awaitWork(Command.Wait wait, Consumer<Reply> answer) {
         if (wait.timeoutMillis() == 0) {
             answer.accept(Reply.ok());
-        } else {
-            groups.awaitWork(wait.topic(), wait.timeoutMillis())
-                    .thenRun(() -> answer.accept(Reply.ok()));
+            return;
         }
+        var work = Future.fromCompletionStage(groups.awaitWork(wait.topic(), wait.timeoutMillis()));
+        clock.within(wait.timeoutMillis(), work, TimeoutException::new)
+                .onComplete(ended -> answer.accept(Reply.ok()));
     }
 
     private LongPoll pollOf(RoutedRequest request, Function<List<Found>, Reply> wording) {

@@ -178,8 +178,8 @@ final class LongTakes {
      * guards the queue and the latest reply.
      *
      * <p>A line watches the coordinator from the tick after an EMPTY. That spares a busy group a
-     * watch for each entry, since its own node notices most of them. It also paces a group whose
-     * coordinator has entries that it cannot hand out yet.
+     * watch for each entry, since its own node notices most of them. It also paces the line if
+     * watches end at once, as they do at older coordinators.
      */
     private final class Line {
         private final String state;
