@@ -12,10 +12,12 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -173,6 +175,28 @@ final class ScriptedEpochsTest {
                 });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void batchAfterAGapIsWokenByTheAppendThatClosesIt(boolean isAtLeader) {
+        run(
+                client -> {
+                    client.roll();
+                    int leader = client.leader();
+                    int node = isAtLeader ? leader : leader % 3 + 1;
+                    Future<Errors> second = client.start(client.ports.connect(node), 0, 1);
+                    time.runFor(200);
+                    int before = client.requestsBetweenNodes();
+                    time.runFor(300);
+                    assertThat(client.requestsBetweenNodes()).isEqualTo(before);
+
+                    assertThat(client.send(leader, 0, 0)).containsExactly(NONE);
+                    time.runFor(100);
+
+                    assertThat(second.result()).isEqualTo(NONE);
+                    assertThat(client.stored()).containsExactly("0.0", "0.1");
+                });
+    }
+
     @Test
     void producerThatNamesItsOldIdGetsANewOne() {
         run(
@@ -253,6 +277,19 @@ final class ScriptedEpochsTest {
 
         int leader() {
             return partition().records.metadata().lastSegment().leaderNode();
+        }
+
+        int requestsBetweenNodes() {
+            Verb[] verbs =
+                    Stream.of(Verb.values())
+                            .filter(
+                                    verb ->
+                                            verb.group() == Verb.Group.APPEND
+                                                    || verb == Verb.OFFSETS)
+                            .toArray(Verb[]::new);
+            return script.cluster.serving().stream()
+                    .mapToInt(node -> node.peerRequests(verbs))
+                    .sum();
         }
 
         List<Errors> send(int node, int epoch, int... sequences) {

@@ -36,6 +36,7 @@ final class Pipelines {
     /** How long a batch waits for earlier ones that another node may still be forwarding. */
     private static final long GAP_MILLIS_MAX = 1_000;
 
+    /** Paces the attempts while other producers append, or while the leader is unknown. */
     private static final long GAP_PAUSE_MILLIS = 5;
 
     /** Failed batches stay in the map, so the oldest are dropped beyond this size. */
@@ -180,17 +181,27 @@ final class Pipelines {
                 TopicMetadata partition, AppendRequest append, AppendResult gap) {
             CompletionStage<AppendResult> waited =
                     hasRolledOver(partition)
-                            ? Retry.every(services.scheduler(), GAP_PAUSE_MILLIS)
-                                    .until(
-                                            () -> submitOnLoop(partition, append),
-                                            outcome -> !isGap(outcome),
-                                            GAP_MILLIS_MAX)
+                            ? awaitEarlier(partition, append)
                             : services.scheduler().delay(GAP_PAUSE_MILLIS).thenApply(later -> gap);
             return waited.thenCompose(
                     outcome ->
                             isGap(outcome)
                                     ? submitOnLoop(partition, append.from(Origin.KAFKA_OLDEST))
                                     : waited);
+        }
+
+        /** Submits the batch again after each new entry, which may have closed the gap. */
+        private CompletionStage<AppendResult> awaitEarlier(
+                TopicMetadata partition, AppendRequest append) {
+            var next = new NextEntry(services, StoredTopic.of(partition), GAP_MILLIS_MAX);
+            return Retry.every(services.scheduler(), GAP_PAUSE_MILLIS)
+                    .until(
+                            () ->
+                                    next.awaitIf(
+                                            () -> submitOnLoop(partition, append),
+                                            Pipelines::isGap),
+                            outcome -> !isGap(outcome),
+                            GAP_MILLIS_MAX);
         }
 
         private CompletionStage<AppendResult> submitOnLoop(
