@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.node.access.NewToken;
+import io.walrus.protocol.WatchCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -81,6 +83,19 @@ class TokensTest {
             await().until(() -> reader.ask("GET events").startsWith("ERR UNAUTHORIZED"));
             Files.writeString(file, "{");
             assertThat(writer.ask("PUT events e")).isEqualTo("OK");
+        }
+    }
+
+    @Test
+    void clientWithATokenMayNotSendWatches() throws Exception {
+        try (NodeFixture node = withHttpPort(tokens(READER));
+                RawClient reader = node.connect()) {
+            String item = new WatchCommand.Item(false, "events", 1, 0).encode().toString();
+            String length = Buffer.buffer().appendIntLE(item.length()).toString();
+            reader.ask("AUTH " + READER.token());
+
+            assertThat(reader.ask("WATCH 2 1 " + length + item))
+                    .startsWith("ERR FORBIDDEN only nodes");
         }
     }
 

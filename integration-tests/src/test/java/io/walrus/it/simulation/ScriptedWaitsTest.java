@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.wait.Watches;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -12,6 +14,7 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordCommand.WaitAny;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -161,6 +164,55 @@ final class ScriptedWaitsTest {
                     time.runFor(1_000 + AT_ONCE_MILLIS);
 
                     assertThat(wait.result()).isEqualTo(Reply.ok());
+                });
+    }
+
+    @Test
+    void watchWhoseSignalIsLostEndsByItself() {
+        run(
+                6,
+                script -> {
+                    TopicMetadata partition = lastElsewhere(script);
+                    var first = new Command.Wait(partition.name(), 1, 0, 100);
+                    assertThat(script.clients.await(send(script, first))).isEqualTo(Reply.empty());
+                    script.cluster
+                            .machine(1)
+                            .running()
+                            .orElseThrow()
+                            .refusePeers(Verb.WATCH, ErrorCode.BUSY);
+                    append(script, partition);
+                    time.runFor(55_000);
+                    Future<Reply> wait =
+                            send(script, new Command.Wait(partition.name(), 1, 0, 60_000));
+
+                    time.runFor(10_000);
+
+                    assertThat(wait.result()).isEqualTo(Reply.ok());
+                });
+    }
+
+    @Test
+    void olderNodesWaitForWorkEndsInTimeBesideALongerWatch() {
+        run(
+                6,
+                script -> {
+                    TopicMetadata partition = lastElsewhere(script);
+                    takeInGroups(script, partition, 1);
+                    time.runFor(500);
+                    String state = new GroupTopic(partition.id(), "group-0").name();
+                    Machine coordinator =
+                            leaderOf(
+                                    script,
+                                    script.cluster.consensus.state().topic(state).orElseThrow());
+                    var replies = new ArrayList<Reply>();
+                    var wait = new Command.Wait(state, Watches.GROUP_SEGMENT, 0, 4_000);
+
+                    coordinator.running().orElseThrow().serve(wait, true, replies::add);
+                    time.runFor(3_900);
+                    assertThat(replies).isEmpty();
+                    time.runFor(200);
+
+                    assertThat(replies).containsExactly(Reply.ok());
                 });
     }
 

@@ -150,13 +150,14 @@ final class AppendQueue {
 
     /** Covers lost messages, late leases and deadlines, for as long as any append waits. */
     private void retry() {
-        flush();
-        expire();
+        // First, so that an exception below does not end the retries.
         synchronized (this) {
             if (waiter != null) {
                 waiter.retrySoon();
             }
         }
+        flush();
+        expire();
     }
 
     private void stopWaitingIfEmpty() {

@@ -87,7 +87,7 @@ public final class Waiters {
         NavigableMap<Long, Runnable> waiting = byPartition(event).get(partition);
         if (waiting != null) {
             // A copy, since a waiter that registers again must not be woken again.
-            new ArrayList<>(waiting.values()).forEach(Runnable::run);
+            new ArrayList<>(waiting.values()).forEach(Waiters::runAlone);
         }
     }
 
@@ -95,7 +95,7 @@ public final class Waiters {
     public void signalAll(Event event) {
         var waiting = new LinkedHashSet<Runnable>();
         byPartition(event).values().forEach(some -> waiting.addAll(some.values()));
-        waiting.forEach(Runnable::run);
+        waiting.forEach(Waiters::runAlone);
     }
 
     /** Wakes all waiters for the partitions that may have changed. */
@@ -141,23 +141,22 @@ public final class Waiters {
                 due.add(next);
             }
         }
-        for (Waiter waiter : due) {
-            try {
-                waiter.wake();
-            } catch (RuntimeException thrown) {
-                // The others have left the queue, and would never be retried.
-                LOG.log(
-                        System.Logger.Level.ERROR,
-                        "a waiting request could not be retried",
-                        thrown);
-            }
-        }
+        due.forEach(waiter -> runAlone(waiter::wake));
         return !retries.isEmpty();
     }
 
     private boolean wakeAbandoned() {
-        abandonedChecks.values().forEach(Runnable::run);
+        abandonedChecks.values().forEach(Waiters::runAlone);
         return !abandonedChecks.isEmpty();
+    }
+
+    /** A waiter that throws must not cost the others their signal, or fail its sender. */
+    private static void runAlone(Runnable action) {
+        try {
+            action.run();
+        } catch (RuntimeException thrown) {
+            LOG.log(System.Logger.Level.ERROR, "a waiting request could not be woken", thrown);
+        }
     }
 
     /** One waiting request. Its lock guards its registrations and its timer. */

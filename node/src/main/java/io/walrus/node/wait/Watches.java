@@ -23,7 +23,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +57,9 @@ public final class Watches {
     /** How long a watch lasts, and how long a WATCH is resent. */
     private static final int WATCH_MILLIS = 60_000;
 
+    /** A watch whose request or signal was never delivered ends after this time. */
+    private static final int SIGNAL_MILLIS_MAX = WATCH_MILLIS + 2_000;
+
     private static final int REQUEST_BYTES_MAX = 64 << 10;
 
     private record Target(String partition, int segment) {
@@ -66,7 +68,7 @@ public final class Watches {
         }
     }
 
-    private record Started(long offset, long sinceNanos) {}
+    private record Started(long offset, Runnable cancelTimeout) {}
 
     /** What is still to be sent for a target. */
     private record Slot(Target target, boolean isSignal) {}
@@ -137,10 +139,6 @@ public final class Watches {
         return links.computeIfAbsent(node, Link::new);
     }
 
-    private boolean hasExpired(long sinceNanos) {
-        return scheduler.nanoTime() - sinceNanos >= TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS);
-    }
-
     /** A WAIT that this node runs for another one. */
     private static final class Served {
         final long offset;
@@ -174,26 +172,34 @@ public final class Watches {
             Optional<NodeMetadata> now = metadata.view().node(nodeId);
             if (!now.equals(boot)) {
                 boot = now;
-                started.clear();
+                List.copyOf(started.keySet()).forEach(this::forget);
             }
             Started watch = started.get(target);
-            return watch != null && watch.offset() <= offset && !hasExpired(watch.sinceNanos());
+            return watch != null && watch.offset() <= offset;
         }
 
         void watch(Item item) {
+            Target target = Target.of(item);
             synchronized (this) {
-                if (covers(Target.of(item), item.offset())) {
+                if (covers(target, item.offset())) {
                     return;
                 }
-                started.put(Target.of(item), new Started(item.offset(), scheduler.nanoTime()));
+                forget(target);
+                Runnable cancel = scheduler.scheduleTimeout(SIGNAL_MILLIS_MAX, () -> end(target));
+                started.put(target, new Started(item.offset(), cancel));
             }
             send(item);
         }
 
-        void end(Target target) {
-            synchronized (this) {
-                started.remove(target);
+        private synchronized void forget(Target target) {
+            Started watch = started.remove(target);
+            if (watch != null) {
+                watch.cancelTimeout().run();
             }
+        }
+
+        void end(Target target) {
+            forget(target);
             waiters.signal(
                     target.segment() == GROUP_SEGMENT ? Event.WORK : Event.ENTRIES,
                     target.partition());
@@ -244,7 +250,6 @@ public final class Watches {
             sending.request();
         }
 
-        /** If the node stays unreachable, the watches end, so that their waiters find out. */
         private CompletionStage<?> sendNext() {
             List<Buffer> entries = takeUnsent();
             if (entries.isEmpty()) {
@@ -253,13 +258,7 @@ public final class Watches {
             sending.request();
             var command = new WatchCommand(self, entries);
             return new Retry(scheduler, PAUSE_MILLIS, PAUSE_MILLIS_MAX)
-                    .until(() -> deliver(command), isDelivered -> isDelivered, WATCH_MILLIS)
-                    .thenAccept(
-                            isDelivered -> {
-                                if (!isDelivered) {
-                                    watchesIn(command).forEach(item -> end(Target.of(item)));
-                                }
-                            });
+                    .until(() -> deliver(command), isDelivered -> isDelivered, WATCH_MILLIS);
         }
 
         private synchronized List<Buffer> takeUnsent() {

@@ -36,6 +36,21 @@ class WaitersTest {
     }
 
     @Test
+    void waiterThatThrowsDoesNotCostTheOthersTheirSignal() {
+        waiters.add(
+                        () -> {
+                            throw new IllegalStateException("expected by the test");
+                        })
+                .on(Event.ENTRIES, "a");
+        add("second").on(Event.ENTRIES, "a");
+
+        waiters.signal(Event.ENTRIES, "a");
+        waiters.signalAll(Event.ENTRIES);
+
+        assertThat(woken).containsExactly("second", "second");
+    }
+
+    @Test
     void changeOfAPartitionWakesItsWaitersForAnyEvent() {
         for (Event event : Event.values()) {
             add(event.name()).on(event, "a");
