@@ -124,23 +124,27 @@ public final class SegmentReader {
 
     private CompletionStage<ReadResult> readHere(
             StoredSegment segment, SegmentMetadata known, long offset, RecordSink sink) {
-        return here(segment, known, () -> store.reads().read(segment, offset, sink))
-                .thenApply(
-                        result -> {
-                            if (result.count() == 0) {
-                                requireCurrent(segment, known, result.stop() != Stop.LIMIT);
-                            }
-                            if (known.state() == SegmentState.SEALED
-                                    || result.stop() == Stop.LIMIT) {
-                                return result;
-                            }
-                            return result.stoppedAt(
-                                    result.count() == 0
-                                                    || store.writers()
-                                                            .isTopicEnd(segment, known.epoch())
-                                            ? Stop.END_OF_TOPIC
-                                            : Stop.LIMIT);
-                        });
+        Runnable requireHeld = () -> requireHeld(segment);
+        return here(segment, known, () -> store.reads().read(segment, offset, sink, requireHeld))
+                .thenApply(result -> confirmed(segment, known, result));
+    }
+
+    /** The end of this node's copy is not always the end of the segment, or of the topic. */
+    private ReadResult confirmed(StoredSegment segment, SegmentMetadata known, ReadResult result) {
+        if (result.stop() == Stop.LIMIT) {
+            return result;
+        }
+        if (result.count() == 0) {
+            requireCurrent(segment, known, true);
+        }
+        if (known.state() == SegmentState.SEALED) {
+            // A damaged copy may be too short. The next read finds that out, and asks another node.
+            boolean isShort = result.next().offset() < known.count().orElseThrow();
+            return isShort ? result.stoppedAt(Stop.LIMIT) : result;
+        }
+        boolean isTopicEnd =
+                result.count() == 0 || store.writers().isTopicEnd(segment, known.epoch());
+        return result.stoppedAt(isTopicEnd ? Stop.END_OF_TOPIC : Stop.LIMIT);
     }
 
     /**
@@ -394,13 +398,17 @@ public final class SegmentReader {
      * lease, since another node may have continued the topic.
      */
     private void requireCurrent(StoredSegment segment, SegmentMetadata known, boolean isEnd) {
-        if (!segment.isAt(self.nodeId(), self.storeId(), metadata.view())) {
-            throw ReadErrors.notNow(segment.id());
-        }
+        requireHeld(segment);
         if (isEnd
                 && known.state() != SegmentState.SEALED
                 && !store.writers().isTopicEnd(segment, known.epoch())) {
             throw notLeading(segment);
+        }
+    }
+
+    private void requireHeld(StoredSegment segment) {
+        if (!segment.isAt(self.nodeId(), self.storeId(), metadata.view())) {
+            throw ReadErrors.notNow(segment.id());
         }
     }
 

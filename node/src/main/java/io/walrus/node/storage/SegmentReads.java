@@ -71,17 +71,31 @@ public final class SegmentReads {
      *     has taken nothing, so a damaged entry is reported by the read that starts at it
      */
     public CompletionStage<ReadResult> read(StoredSegment segment, long offset, RecordSink sink) {
+        return read(segment, offset, sink, () -> {});
+    }
+
+    /**
+     * Like the method above, for a segment that may leave the metadata while the read is queued.
+     * Its agreed count leaves with it, so that entries beyond that count would become readable.
+     *
+     * @param requireHeld runs after the end was determined and before any entry is offered. It
+     *     throws to refuse the read
+     */
+    public CompletionStage<ReadResult> read(
+            StoredSegment segment, long offset, RecordSink sink, Runnable requireHeld) {
         try {
             long end = endFor(segment, offset);
             if (offset >= end
                     || isInMemory(segment, offset, Math.min(end - offset, sink.entriesMax()))) {
+                requireHeld.run();
                 return CompletableFuture.completedFuture(
                         new Pass(segment, offset, end, sink).run());
             }
         } catch (RuntimeException | Error refused) {
             return CompletableFuture.failedFuture(new CompletionException(refused));
         }
-        return CompletableFuture.supplyAsync(() -> readOnWorker(segment, offset, sink), workers);
+        return CompletableFuture.supplyAsync(
+                () -> readOnWorker(segment, offset, sink, requireHeld), workers);
     }
 
     /**
@@ -131,8 +145,10 @@ public final class SegmentReads {
                                         : OptionalLong.empty());
     }
 
-    private ReadResult readOnWorker(StoredSegment segment, long offset, RecordSink sink) {
+    private ReadResult readOnWorker(
+            StoredSegment segment, long offset, RecordSink sink, Runnable requireHeld) {
         long end = endFor(segment, offset);
+        requireHeld.run();
         ReadResult result = new Pass(segment, offset, end, sink).run();
         if (readsMemory && result.count() == sink.entriesMax()) {
             long next = result.next().offset();
