@@ -72,7 +72,9 @@ final class ReadHandlers {
 
     void readPlaced(TopicMetadata topic, PlacedRead read, RoutedRequest request) {
         var place = new CursorPosition(read.segment(), read.offset());
-        var all = EntryCollector.of(EntryForm.PLACED, Command.BATCH_ENTRIES_MAX, read.maxBytes());
+        // A peer asks for one byte on behalf of a FETCH or GET. One entry is often in memory.
+        int entriesMax = read.maxBytes() == 1 ? 1 : Command.BATCH_ENTRIES_MAX;
+        var all = EntryCollector.of(EntryForm.PLACED, entriesMax, read.maxBytes());
         read(
                 topic,
                 place,
