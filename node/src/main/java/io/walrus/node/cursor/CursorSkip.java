@@ -9,7 +9,11 @@ import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.read.FirstAppendTime;
+import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicReads;
+import io.walrus.node.storage.ReadResult.Stop;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -30,11 +34,17 @@ public final class CursorSkip {
 
     private final MetadataService metadata;
     private final SharedCursors cursors;
+    private final SegmentReader reads;
     private final CursorBounds bounds;
 
-    public CursorSkip(MetadataService metadata, SharedCursors cursors, CursorBounds bounds) {
+    public CursorSkip(
+            MetadataService metadata,
+            SharedCursors cursors,
+            SegmentReader reads,
+            CursorBounds bounds) {
         this.metadata = metadata;
         this.cursors = cursors;
+        this.reads = reads;
         this.bounds = bounds;
     }
 
@@ -49,7 +59,7 @@ public final class CursorSkip {
                 .thenCompose(
                         at ->
                                 skip.isToNextHeld()
-                                        ? move(topic, nextHeld(view, topic, at))
+                                        ? moveToNextHeld(view, topic, at)
                                         : moveTo(
                                                 topic,
                                                 at,
@@ -70,13 +80,45 @@ public final class CursorSkip {
         return cursors.position(StoredTopic.of(topic));
     }
 
-    private static CursorPosition nextHeld(
+    private CompletionStage<Reply> moveToNextHeld(
+            ClusterMetadata view, TopicMetadata topic, CursorPosition at) {
+        return nextHeld(view, topic, at).thenCompose(to -> move(topic, to));
+    }
+
+    /** Passes the lost segments at a place, and the holes that a GET crosses to reach them. */
+    private CompletionStage<CursorPosition> nextHeld(
+            ClusterMetadata view, TopicMetadata topic, CursorPosition at) {
+        CursorPosition next = skipLost(view, topic, at);
+        boolean isLossAhead =
+                topic.segments().stream()
+                        .anyMatch(later -> later.number() > next.segment() && later.isLost(view));
+        if (!isLossAhead) {
+            return CompletableFuture.completedFuture(next);
+        }
+        var following = new CursorPosition(next.segment() + 1, 0);
+        return hasOnlyHoles(topic, next)
+                .thenCompose(
+                        isEmpty ->
+                                isEmpty
+                                        ? nextHeld(view, topic, following)
+                                        : CompletableFuture.completedFuture(next));
+    }
+
+    private static CursorPosition skipLost(
             ClusterMetadata view, TopicMetadata topic, CursorPosition at) {
         CursorPosition next = TopicReads.skipSealedEnds(topic, at);
         while (topic.segment(next.segment()).filter(segment -> segment.isLost(view)).isPresent()) {
             next = TopicReads.skipSealedEnds(topic, new CursorPosition(next.segment() + 1, 0));
         }
         return next;
+    }
+
+    /** Whether the rest of a segment is known to have no entries; false if it cannot be read. */
+    private CompletionStage<Boolean> hasOnlyHoles(TopicMetadata topic, CursorPosition from) {
+        StoredSegment segment = StoredSegment.of(topic, from.segment());
+        return reads.read(segment, from.offset(), false, new FirstAppendTime())
+                .thenApply(rest -> rest.count() == 0 && rest.stop() == Stop.END_OF_SEGMENT)
+                .exceptionally(unreadable -> false);
     }
 
     private CompletionStage<Reply> moveTo(

@@ -128,7 +128,7 @@ public final class RequestHandlers {
         var bounds = new CursorBounds(reads::endOf);
         var shared =
                 new SharedCursorHandlers(
-                        forwarder, cursors, new CursorSkip(metadata, cursors, bounds));
+                        forwarder, cursors, new CursorSkip(metadata, cursors, reads, bounds));
         on(Command.Get.class, shared::get);
         on(Command.GetBatch.class, shared::getBatch);
         on(Command.GetCounted.class, shared::getCounted);
