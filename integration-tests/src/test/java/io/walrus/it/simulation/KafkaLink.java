@@ -184,7 +184,7 @@ final class KafkaLink {
 
     /** Returns the key under which HealthIsHonest follows the attempts of a consumer. */
     private static Optional<String> operationOf(ApiMessage request) {
-        if (request instanceof FetchRequestData fetch) {
+        if (request instanceof FetchRequestData fetch && !fetch.topics().isEmpty()) {
             FetchRequestData.FetchTopic topic = fetch.topics().get(0);
             return Optional.of(
                     "Fetch " + topic.topic() + " " + topic.partitions().get(0).partition());

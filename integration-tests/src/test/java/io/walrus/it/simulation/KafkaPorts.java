@@ -17,6 +17,7 @@ import io.walrus.node.task.NodeMemory.Use;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
 
 /** Gives every node of a cluster a Kafka port, also after each restart. */
 final class KafkaPorts {
@@ -35,9 +36,18 @@ final class KafkaPorts {
 
     private final Cluster cluster;
     private final Timeline time;
+    private final IntFunction<KafkaAddress> addresses;
     private final Map<Node, SocketlessListener> listeners = new HashMap<>();
 
     KafkaPorts(Cluster cluster) {
+        this(cluster, nodeId -> new KafkaAddress("node", nodeId));
+    }
+
+    /**
+     * @param addresses returns the address that a node advertises
+     */
+    KafkaPorts(Cluster cluster, IntFunction<KafkaAddress> addresses) {
+        this.addresses = addresses;
         this.cluster = cluster;
         this.time = cluster.time;
         keepOpening();
@@ -52,7 +62,7 @@ final class KafkaPorts {
 
     private SocketlessListener open(Node node) {
         Member member = node.member();
-        var address = new KafkaAddress("node", node.id());
+        KafkaAddress address = addresses.apply(node.id());
         keepPublishing(node, Optional.of(address));
         return new SocketlessListener(
                 new KafkaFrontEnd.Node(

@@ -1,6 +1,7 @@
 package io.walrus.it.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -13,6 +14,8 @@ import io.walrus.client.Place;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.SegmentId;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -23,6 +26,10 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.Verb;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +46,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
@@ -46,9 +55,12 @@ import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.utils.Utils;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -258,6 +270,82 @@ final class ScriptedHolesTest {
                                         }));
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, read_uncommitted", "1048576, read_committed"})
+    void realKafkaConsumerReadsAcrossHolesToTheEnd(int bytes, String isolation) {
+        run(
+                script -> {
+                    try (var bridge = new KafkaBridge(script)) {
+                        Map<String, Object> config =
+                                Map.of(
+                                        "bootstrap.servers",
+                                        bridge.bootstrapServer(),
+                                        "max.partition.fetch.bytes",
+                                        bytes,
+                                        "isolation.level",
+                                        isolation,
+                                        "fetch.max.wait.ms",
+                                        50,
+                                        "auto.offset.reset",
+                                        "none");
+
+                        assertThat(bridge.serve(() -> consumeToTheEnd(config, 0)))
+                                .containsExactlyElementsOf(visible.values());
+                        assertThat(bridge.serve(() -> consumeToTheEnd(config, END - 2))).isEmpty();
+                    }
+                });
+    }
+
+    @Test
+    void kcatReadsAcrossHolesToTheEnd() {
+        assumeTrue(
+                Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
+                        .anyMatch(directory -> new File(directory, "kcat").canExecute()),
+                "kcat is not installed");
+        run(
+                script -> {
+                    try (var bridge = new KafkaBridge(script)) {
+                        assertThat(bridge.serve(() -> kcat(bridge, 0)))
+                                .containsExactlyElementsOf(visible.values());
+                        assertThat(bridge.serve(() -> kcat(bridge, END - 2))).isEmpty();
+                    }
+                });
+    }
+
+    @Test
+    void skipPassesTheHolesBeforeAMissingSegmentButNoEntry() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
+                    script.clients.insist(new Command.Register(TOPIC));
+                    appendAll(script, "a", "hole~");
+                    script.clients.insist(new Command.Replicas(TOPIC, 1));
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    appendAll(script, "lost");
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    appendAll(script, "b");
+                    var lost = script.cluster.consensus.state().segment(new SegmentId(TOPIC, 2));
+                    Machine only = script.cluster.machine(lost.orElseThrow().leaderNode());
+                    new LossFaults(script.clients).replaceDisks(List.of(only));
+                    var skip = new Command.Skip(TOPIC, 0, 0);
+                    var get = new Command.Get(TOPIC);
+
+                    assertThat(script.clients.insist(skip)).isEqualTo(new Reply.Place(1, 0));
+                    assertThat(script.clients.insist(get))
+                            .isEqualTo(new Reply.OkPayload(Buffer.buffer("a")));
+                    // The cursor passes the hole only together with an entry, or by a SKIP.
+                    assertThat(script.clients.await(script.clients.connect().send(get)))
+                            .isInstanceOfSatisfying(
+                                    Reply.Err.class,
+                                    err -> assertThat(err.code()).isEqualTo(ErrorCode.GONE));
+                    assertThat(script.clients.insist(skip)).isEqualTo(new Reply.Place(3, 0));
+                    assertThat(script.clients.insist(get))
+                            .isEqualTo(new Reply.OkPayload(Buffer.buffer("b")));
+                });
+    }
+
     @Test
     void javaReaderReportsTrimmedEntriesAsMissedButNoHoles() {
         run(
@@ -392,6 +480,12 @@ final class ScriptedHolesTest {
         }
     }
 
+    private void appendAll(Script script, String... values) {
+        time.runFor(200);
+        List<Buffer> entries = Stream.of(values).map(Buffer::buffer).toList();
+        script.clients.insist(new Command.AppendBatch(TOPIC, entries));
+    }
+
     private static CursorPosition placeOf(int topicOffset) {
         return new CursorPosition(1 + topicOffset / SEGMENT_ENTRIES, topicOffset % SEGMENT_ENTRIES);
     }
@@ -457,12 +551,17 @@ final class ScriptedHolesTest {
     }
 
     private static List<RecordBatch> fetch(Script script, KafkaLink kafka, long offset, int bytes) {
+        return fetch(script, kafka, TOPIC, offset, bytes);
+    }
+
+    static List<RecordBatch> fetch(
+            Script script, KafkaLink kafka, String name, long offset, int bytes) {
         var partition =
                 new FetchRequestData.FetchPartition()
                         .setFetchOffset(offset)
                         .setPartitionMaxBytes(bytes);
         var topic =
-                new FetchRequestData.FetchTopic().setTopic(TOPIC).setPartitions(List.of(partition));
+                new FetchRequestData.FetchTopic().setTopic(name).setPartitions(List.of(partition));
         var request =
                 new FetchRequestData().setMinBytes(1).setMaxWaitMs(50).setTopics(List.of(topic));
         FetchResponseData reply =
@@ -474,6 +573,45 @@ final class ScriptedHolesTest {
                 .batches()
                 .forEach(batches::add);
         return batches;
+    }
+
+    /** Returns the offsets of the records, once the consumer's position is the topic's end. */
+    private static List<String> consumeToTheEnd(Map<String, Object> config, long from) {
+        var partition = new TopicPartition(TOPIC, 0);
+        var offsets = new ArrayList<String>();
+        try (var consumer =
+                new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, from);
+            Awaitility.await()
+                    .pollInSameThread()
+                    .pollInterval(Duration.ofMillis(1))
+                    .atMost(Duration.ofMinutes(1))
+                    .until(
+                            () -> {
+                                for (var record : consumer.poll(Duration.ofMillis(20))) {
+                                    assertThat(record.value()).isEqualTo("" + record.offset());
+                                    offsets.add(record.value());
+                                }
+                                return consumer.position(partition) == END;
+                            });
+        }
+        return offsets;
+    }
+
+    /** Returns the offsets that kcat prints before it reaches the end of the partition. */
+    private static List<String> kcat(KafkaBridge bridge, long from)
+            throws IOException, InterruptedException {
+        String command =
+                "kcat -C -q -e -b %s -t %s -p 0 -o %d -X fetch.message.max.bytes=150 -f %%o\\n"
+                        .formatted(bridge.bootstrapServer(), TOPIC, from);
+        Process kcat = new ProcessBuilder(command.split(" ", -1)).redirectErrorStream(true).start();
+        try {
+            assertThat(kcat.waitFor(1, TimeUnit.MINUTES)).as("kcat reaches the end").isTrue();
+            return kcat.inputReader(StandardCharsets.UTF_8).lines().toList();
+        } finally {
+            kcat.destroyForcibly();
+        }
     }
 
     private static long listOffset(Script script, KafkaLink kafka, long millis) {

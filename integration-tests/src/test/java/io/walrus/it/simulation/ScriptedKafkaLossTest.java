@@ -75,6 +75,30 @@ final class ScriptedKafkaLossTest {
                 });
     }
 
+    @Test
+    void consumerPassesAGivenUpSegmentAtTheEndOfThePartition() {
+        run(
+                (script, partition) -> {
+                    long start = endOffset(script);
+                    Machine only = leader(script, partition);
+                    produceAndRoll(script, partition);
+                    var faults = new LossFaults(script.clients);
+                    faults.replaceDisks(List.of(only));
+                    faults.acceptLoss(TOPIC);
+                    long end = endOffset(script);
+                    assertThat(end).isGreaterThan(start);
+
+                    KafkaLink link = partition.connect(leader(script, partition).id);
+                    assertThat(ScriptedHolesTest.fetch(script, link, TOPIC, start, 1 << 20))
+                            .singleElement()
+                            .satisfies(
+                                    batch -> {
+                                        assertThat(batch.countOrNull()).isZero();
+                                        assertThat(batch.nextOffset()).isEqualTo(end);
+                                    });
+                });
+    }
+
     /** The steps begin with an open segment that is in use, empty, and on a single node. */
     private void run(BiConsumer<Script, KafkaPartition> steps) {
         Script.run(

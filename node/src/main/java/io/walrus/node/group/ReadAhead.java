@@ -127,7 +127,6 @@ final class ReadAhead {
 
     private List<PlacedEntry> placed(ReadBatch found, boolean hasKeys) {
         var placed = new ArrayList<PlacedEntry>(found.entries().size());
-
         boolean isAnyDelayed = false;
         for (Buffer stored : found.entries()) {
             int key =

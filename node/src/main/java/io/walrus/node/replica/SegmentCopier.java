@@ -231,7 +231,10 @@ final class SegmentCopier {
                 .thenCompose(whole -> store.replicas().clear(segment));
     }
 
-    /** That node, and then the segment's other replicas. */
+    /**
+     * That node, and then the segment's other replicas. A reader's choice of replicas does not fit
+     * here: it prefers this node, and finds none while the segment is being recovered.
+     */
     private List<Integer> sources(StoredSegment segment, int from) {
         return Stream.concat(
                         Stream.of(from),

@@ -46,6 +46,24 @@ class MissedEntriesTest {
     }
 
     @Test
+    void redrivePassesAGivenUpSegmentOfDeadLetters() {
+        group.create("dead");
+        group.roll(group.topic("dead"), 2);
+        group.set(1);
+        group.put("its letter is lost", "its letter is kept");
+        List<Receipt> held = group.take(2);
+        group.giveBack(held.subList(0, 1), 0);
+        group.roll(group.topic("dead"), 1);
+        group.giveBack(held.subList(1, 2), 0);
+        group.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY));
+        group.apply(new MetadataCommand.RemoveNode(2, "store-2"));
+
+        assertThat(group.redrive()).isOne();
+
+        assertThat(group.take(9)).map(Receipt::offset).containsExactly(1L);
+    }
+
+    @Test
     void entriesOfAGivenUpSegmentAreSkippedInBulk() {
         group.roll(group.topic("t"), 2);
         blockBehindAKey(5_000);
