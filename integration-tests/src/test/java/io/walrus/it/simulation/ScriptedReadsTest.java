@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Reads of a node whose own copy of a sealed segment differs from the metadata. */
+/** Reads during which the copy of a segment, or the view of a topic, differs from the metadata. */
 final class ScriptedReadsTest {
     private static final String TOPIC = Script.TOPIC;
 
@@ -86,8 +86,35 @@ final class ScriptedReadsTest {
                 });
     }
 
+    @Test
+    void readThatMissedARolloverIsNotEmpty() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.append(List.of("a"));
+                    TopicMetadata outdated = topicOf(script);
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    script.append(List.of("b"));
+                    Node node = script.cluster.serving().get(0);
+
+                    Future<ReadBatch> atOldEnd = read(node, outdated, new CursorPosition(1, 1));
+
+                    assertThatThrownBy(() -> script.clients.await(atOldEnd))
+                            .rootCause()
+                            .hasMessageContaining("sealed during the read");
+                });
+    }
+
+    private static TopicMetadata topicOf(Script script) {
+        return script.cluster.consensus.state().topic(TOPIC).orElseThrow();
+    }
+
     private static Future<ReadBatch> read(Script script, Node node, CursorPosition from) {
-        TopicMetadata topic = script.cluster.consensus.state().topic(TOPIC).orElseThrow();
+        return read(node, topicOf(script), from);
+    }
+
+    private static Future<ReadBatch> read(Node node, TopicMetadata topic, CursorPosition from) {
         var sink = EntryCollector.of(EntryForm.PAYLOAD, 10, 1 << 20);
         Promise<ReadBatch> batch = Promise.promise();
         node.process()

@@ -256,6 +256,17 @@ public final class SegmentReader {
                 .thenApply(result -> first.millis().orElseThrow(() -> ReadErrors.notNow(id)));
     }
 
+    /**
+     * Throws if the topic continues after a segment. A reader that missed the rollover would
+     * otherwise take the segment's end for that of the topic.
+     */
+    void requireLast(StoredSegment segment) {
+        if (segment.topic().segment(segment.number() + 1).knownIn(metadata.view()).isPresent()) {
+            throw Reason.STALE_VIEW.refusal(
+                    "%s was sealed during the read; try again".formatted(segment));
+        }
+    }
+
     /** A request to one other replica. */
     @FunctionalInterface
     private interface PeerCall<T> {

@@ -50,17 +50,23 @@ public final class TopicReads {
 
     private CompletionStage<ReadResult> readFrom(
             TopicMetadata topic, CursorPosition from, RecordSink sink) {
-        return segments.read(StoredSegment.of(topic, from.segment()), from.offset(), false, sink)
+        StoredSegment segment = StoredSegment.of(topic, from.segment());
+        return segments.read(segment, from.offset(), false, sink)
                 .thenCompose(
                         result -> {
-                            boolean hasCrossedOnlyHoles =
-                                    result.count() == 0
-                                            && result.stop() != Stop.LOST
-                                            && result.stop() != Stop.END_OF_TOPIC
-                                            && !result.next().equals(from);
-                            return hasCrossedOnlyHoles
-                                    ? read(topic, result.next(), sink)
-                                    : CompletableFuture.completedFuture(result);
+                            if (result.count() > 0
+                                    || result.stop() == Stop.LOST
+                                    || result.stop() == Stop.END_OF_TOPIC) {
+                                return CompletableFuture.completedFuture(result);
+                            }
+                            if (!result.next().equals(from)) {
+                                // The read has crossed only holes.
+                                return read(topic, result.next(), sink);
+                            }
+                            if (result.stop() == Stop.END_OF_SEGMENT) {
+                                segments.requireLast(segment);
+                            }
+                            return CompletableFuture.completedFuture(result);
                         });
     }
 
