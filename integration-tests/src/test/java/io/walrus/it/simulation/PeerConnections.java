@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import com.alipay.sofa.jraft.rpc.Connection;
 import io.vertx.core.Future;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.peer.Lane;
 import io.walrus.node.peer.Peer;
 import io.walrus.node.peer.PeerTransport;
 import io.walrus.protocol.Command;
@@ -13,7 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** The connections from one node to the others: to each, one for requests and two for replicas. */
+/** The connections from one node to the others: to each, one for each lane and two for replicas. */
 final class PeerConnections implements PeerTransport {
 
     private record Line(Peer peer, String purpose) {}
@@ -28,8 +29,8 @@ final class PeerConnections implements PeerTransport {
     }
 
     @Override
-    public Connection forRequests(NodeMetadata node, String topic) {
-        return line(node, "requests");
+    public Connection forRequests(NodeMetadata node, String topic, Lane lane) {
+        return line(node, lane.name());
     }
 
     @Override
@@ -40,7 +41,7 @@ final class PeerConnections implements PeerTransport {
     @Override
     public <T> Future<T> inOrder(
             NodeMetadata node, String topic, Function<Connection, Future<T>> calls) {
-        return calls.apply(forRequests(node, topic));
+        return calls.apply(forRequests(node, topic, Lane.PARTITION));
     }
 
     @Override

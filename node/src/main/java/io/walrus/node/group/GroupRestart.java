@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
  * oldest entry, so it skips nothing. It takes its settings from another partition if it can, and is
  * otherwise unordered and has no delivery limit.
  */
-final class GroupRestart {
+public final class GroupRestart {
     private static final System.Logger LOG = System.getLogger(GroupRestart.class.getName());
 
     private GroupRestart() {}
@@ -49,7 +49,8 @@ final class GroupRestart {
                         .isPresent();
     }
 
-    private static boolean isIntact(ClusterMetadata view, TopicMetadata own) {
+    /** Returns whether the topic with a group's state has all its records. */
+    public static boolean isIntact(ClusterMetadata view, TopicMetadata own) {
         return own.segments().stream()
                 .noneMatch(segment -> segment.isMissing(view) || StateLoader.lacksRecords(segment));
     }

@@ -78,13 +78,14 @@ public final class PeerLinks {
 
     /** Sends a request that the other node answers itself or refuses; always completes. */
     public Future<Reply> ask(NodeMetadata node, Command.OnTopic command) {
+        return ask(node, command, Lane.of(command));
+    }
+
+    /** Likewise, where the verb does not determine the lane. */
+    public Future<Reply> ask(NodeMetadata node, Command.OnTopic command, Lane lane) {
         forwardedQuestions.increment();
-        // For EXCESS, the leader asks the coordinators, and each of them asks the leader in turn.
-        PeerTransport.Connection connection =
-                command.verb() == Verb.EXCESS
-                        ? pool.forNestedRequests(node, command.topic())
-                        : pool.forRequests(node, command.topic());
-        return send(connection, command).otherwise(PeerLinks::failed);
+        return send(pool.forRequests(node, command.topic(), lane), command)
+                .otherwise(PeerLinks::failed);
     }
 
     /**
@@ -101,7 +102,7 @@ public final class PeerLinks {
         boolean isTrial = breaker.isLate();
         forwardedQuestions.increment();
         Future<Reply> answer =
-                send(pool.forRequests(node, command.topic()), command)
+                send(pool.forRequests(node, command.topic(), Lane.of(command)), command)
                         .onSuccess(reply -> breaker.answered())
                         .onComplete(ended -> breaker.ended());
         if (isTrial) {
@@ -128,7 +129,9 @@ public final class PeerLinks {
 
     /** Sends a request that is not about a topic; always completes. */
     public Future<Reply> askNode(NodeMetadata node, Command command) {
-        return pool.forRequests(node, "").send(command).otherwise(PeerLinks::failed);
+        return pool.forRequests(node, "", Lane.of(command))
+                .send(command)
+                .otherwise(PeerLinks::failed);
     }
 
     /** Sends a WAIT to an older node, on a connection of its own; true if there is an entry. */

@@ -8,7 +8,8 @@ import java.util.function.Supplier;
  * Settings of connections between nodes.
  *
  * @param token what a node shows to other nodes to prove that it belongs to the cluster
- * @param connectionsPerLoop connections from each event loop to each other node
+ * @param connectionsPerLoop connections from each event loop to each other node, in each {@link
+ *     Lane}
  * @param requestTimeoutMillis how long one request may take
  * @param connectTimeoutMillis how long connecting may take
  * @param frameBytesMax longest request of a client of this cluster

@@ -36,8 +36,6 @@ final class PeerPool implements PeerTransport {
 
     private static final int SLOW_LINES = 2_000;
 
-    private static final int NESTED_LINE = 3_000;
-
     private final Vertx vertx;
     private final SelfClosed selfClosed;
     private final PeerOptions options;
@@ -67,20 +65,13 @@ final class PeerPool implements PeerTransport {
     }
 
     @Override
-    public Connection forRequests(NodeMetadata node, String topic) {
-        return client(Peer.of(node), topic)::send;
-    }
-
-    @Override
-    public Connection forNestedRequests(NodeMetadata node, String topic) {
-        return clients.computeIfAbsent(
-                        new Line(Peer.of(node), Optional.empty(), NESTED_LINE), this::connect)
-                ::send;
+    public Connection forRequests(NodeMetadata node, String topic, Lane lane) {
+        return client(Peer.of(node), topic, lane)::send;
     }
 
     @Override
     public Future<Boolean> waitAt(NodeMetadata node, Command.Wait wait) {
-        WalrusClient client = client(Peer.of(node), wait.topic());
+        WalrusClient client = client(Peer.of(node), wait.topic(), Lane.of(wait));
         return wait.isAtSharedCursor()
                 ? client.waitForShared(wait.topic(), wait.timeoutMillis())
                 : client.waitFor(
@@ -99,8 +90,9 @@ final class PeerPool implements PeerTransport {
                 ::send;
     }
 
-    private WalrusClient client(Peer peer, String topic) {
-        int index = Math.floorMod(topic.hashCode(), options.connectionsPerLoop());
+    private WalrusClient client(Peer peer, String topic, Lane lane) {
+        int perLane = options.connectionsPerLoop();
+        int index = lane.ordinal() * perLane + Math.floorMod(topic.hashCode(), perLane);
         return clients.computeIfAbsent(new Line(peer, currentLoop(), index), this::connect);
     }
 
@@ -117,7 +109,7 @@ final class PeerPool implements PeerTransport {
                         there,
                         (name, before) ->
                                 before == null
-                                        ? new Busy(client(there.peer(), topic), 1)
+                                        ? new Busy(client(there.peer(), topic, Lane.PARTITION), 1)
                                         : new Busy(before.client(), before.calls() + 1));
         return call.apply(taken.client()::send).onComplete(ended -> ended(there));
     }

@@ -21,15 +21,7 @@ public interface PeerTransport {
     }
 
     /** For requests whose order does not matter. */
-    Connection forRequests(NodeMetadata node, String topic);
-
-    /**
-     * For a request whose answer makes this node send further ones. Replies keep their order, so on
-     * one connection those would wait for the first request, and it for them.
-     */
-    default Connection forNestedRequests(NodeMetadata node, String topic) {
-        return forRequests(node, topic);
-    }
+    Connection forRequests(NodeMetadata node, String topic, Lane lane);
 
     /**
      * For requests between replicas.
@@ -38,7 +30,7 @@ public interface PeerTransport {
      */
     Connection forReplicas(NodeMetadata node, String topic, boolean isUrgent);
 
-    /** Runs calls on the connection that the topic's earlier calls in flight use. */
+    /** Runs appends on the connection that the topic's earlier ones in flight use. */
     <T> Future<T> inOrder(NodeMetadata node, String topic, Function<Connection, Future<T>> calls);
 
     /** Sends a WAIT on a connection of its own; completes with true if there is an entry. */

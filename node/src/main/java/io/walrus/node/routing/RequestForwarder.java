@@ -6,6 +6,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.peer.Lane;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.read.ReadErrors;
@@ -59,10 +60,15 @@ public final class RequestForwarder {
     }
 
     public void toNode(RoutedRequest request, int nodeId, Runnable here) {
+        toNode(request, nodeId, Lane.of(request.command()), here);
+    }
+
+    /** Likewise, where the verb does not determine the lane. */
+    public void toNode(RoutedRequest request, int nodeId, Lane lane, Runnable here) {
         if (nodeId == self.nodeId()) {
             here.run();
         } else {
-            forward(request, nodeId);
+            forward(request, nodeId, lane);
         }
     }
 
@@ -130,7 +136,7 @@ public final class RequestForwarder {
                                 number));
     }
 
-    private void forward(RoutedRequest request, int nodeId) {
+    private void forward(RoutedRequest request, int nodeId, Lane lane) {
         Optional<NodeMetadata> node = metadata.view().node(nodeId);
         if (request.isForwarded() || node.isEmpty()) {
             refuse(
@@ -139,7 +145,7 @@ public final class RequestForwarder {
                             "this request must be answered by node " + nodeId + "; try again"));
             return;
         }
-        peers.ask(node.get(), request.toForward()).onSuccess(reply -> relay(request, reply));
+        peers.ask(node.get(), request.toForward(), lane).onSuccess(reply -> relay(request, reply));
     }
 
     /**

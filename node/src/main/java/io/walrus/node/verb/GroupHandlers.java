@@ -9,8 +9,10 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.CursorBounds;
+import io.walrus.node.group.GroupRestart;
 import io.walrus.node.group.Groups;
 import io.walrus.node.group.InheritedGroups;
+import io.walrus.node.peer.Lane;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.RequestForwarder;
 import io.walrus.node.routing.RoutedRequest;
@@ -88,7 +90,19 @@ final class GroupHandlers {
 
     private void toCoordinator(
             TopicMetadata own, TopicMetadata topic, GroupCommand command, RoutedRequest request) {
-        forwarder.toLeader(request, own, () -> answerHere(own, topic, command, request));
+        forwarder.toNode(
+                request,
+                own.lastSegment().leaderNode(),
+                laneOf(own, topic, command),
+                () -> answerHere(own, topic, command, request));
+    }
+
+    private Lane laneOf(TopicMetadata own, TopicMetadata topic, GroupCommand command) {
+        ClusterMetadata view = metadata.view();
+        if (InheritedGroups.includes(view, topic, command.group())) {
+            return Lane.INHERITED_GROUP;
+        }
+        return GroupRestart.isIntact(view, own) ? Lane.GROUP : Lane.RESTARTED_GROUP;
     }
 
     private void answerHere(
