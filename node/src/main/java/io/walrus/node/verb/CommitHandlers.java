@@ -25,7 +25,9 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -66,14 +68,11 @@ final class CommitHandlers {
                 topic,
                 request,
                 KafkaGroupCodecs.COMMITS,
-                index ->
-                        offsets.offsetsIn(index, partition)
-                                .thenApply(
-                                        all ->
-                                                byName(
-                                                        all.stream(),
-                                                        CommittedOffset::group,
-                                                        CommittedOffset::offset)));
+                index -> offsets.offsetsIn(index, partition).thenApply(CommitHandlers::byGroup));
+    }
+
+    private static Map<String, Long> byGroup(List<CommittedOffset> all) {
+        return byName(all.stream(), CommittedOffset::group, CommittedOffset::offset);
     }
 
     void readers(TopicMetadata topic, KafkaCommand.KafkaReaders readers, RoutedRequest request) {
@@ -81,20 +80,15 @@ final class CommitHandlers {
                 topic,
                 request,
                 KafkaGroupCodecs.READERS,
-                index ->
-                        offsets.groupsIn(index)
-                                .thenApply(
-                                        all ->
-                                                byName(
-                                                        all.stream()
-                                                                .filter(
-                                                                        group ->
-                                                                                group.topics()
-                                                                                        .contains(
-                                                                                                topic
-                                                                                                        .topicName())),
-                                                        KafkaGroup::name,
-                                                        KafkaGroupStatus::of)));
+                index -> offsets.groupsIn(index).thenApply(all -> readersOf(topic, all)));
+    }
+
+    private static Map<String, KafkaGroupStatus> readersOf(
+            TopicMetadata topic, List<KafkaGroup> all) {
+        return byName(
+                all.stream().filter(group -> group.topics().contains(topic.topicName())),
+                KafkaGroup::name,
+                KafkaGroupStatus::of);
     }
 
     void groups(TopicMetadata own, RecordCommand.KafkaGroups groups, RoutedRequest request) {
@@ -102,15 +96,11 @@ final class CommitHandlers {
                 own,
                 request,
                 KafkaGroupCodecs.LIST,
-                index ->
-                        offsets.groupsIn(index)
-                                .thenApply(
-                                        all ->
-                                                new KafkaGroupList(
-                                                        all.stream()
-                                                                .map(KafkaGroupStatus::of)
-                                                                .toList(),
-                                                        0)));
+                index -> offsets.groupsIn(index).thenApply(CommitHandlers::listOf));
+    }
+
+    private static KafkaGroupList listOf(List<KafkaGroup> all) {
+        return new KafkaGroupList(all.stream().map(KafkaGroupStatus::of).toList(), 0);
     }
 
     void group(TopicMetadata own, KafkaCommand.KafkaGroup asked, RoutedRequest request) {
@@ -118,19 +108,14 @@ final class CommitHandlers {
                 own,
                 request,
                 KafkaGroupCodecs.MEMBERS,
-                index ->
-                        offsets.groupsIn(index)
-                                .thenApply(
-                                        all ->
-                                                all.stream()
-                                                        .filter(
-                                                                group ->
-                                                                        group.name()
-                                                                                .equals(
-                                                                                        asked
-                                                                                                .group()))
-                                                        .findFirst()
-                                                        .map(KafkaGroupStatus::of)));
+                index -> offsets.groupsIn(index).thenApply(all -> find(asked.group(), all)));
+    }
+
+    private static Optional<KafkaGroupStatus> find(String name, List<KafkaGroup> all) {
+        return all.stream()
+                .filter(group -> group.name().equals(name))
+                .findFirst()
+                .map(KafkaGroupStatus::of);
     }
 
     void configs(TopicMetadata own, KafkaCommand.KafkaConfigs configs, RoutedRequest request) {
@@ -242,22 +227,13 @@ final class CommitHandlers {
                             request.isConnected(),
                             Answer.to(groups, codec)));
         }
-        request.answer()
-                .completeWith(
-                        codec,
-                        Future.join(parts)
-                                .map(
-                                        all ->
-                                                byName(
-                                                        parts.stream()
-                                                                .flatMap(
-                                                                        part ->
-                                                                                part
-                                                                                        .result()
-                                                                                        .entrySet()
-                                                                                        .stream()),
-                                                        Map.Entry::getKey,
-                                                        Map.Entry::getValue)));
+        request.answer().completeWith(codec, Future.join(parts).map(all -> merge(parts)));
+    }
+
+    private static <V> Map<String, V> merge(List<Future<Map<String, V>>> succeeded) {
+        var groups = new TreeMap<String, V>();
+        succeeded.forEach(part -> groups.putAll(part.result()));
+        return groups;
     }
 
     private static <T, V> Map<String, V> byName(

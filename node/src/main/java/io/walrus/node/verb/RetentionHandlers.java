@@ -60,23 +60,16 @@ final class RetentionHandlers {
 
     /** Runs on the leader, which knows where the partition ends and frees the space afterwards. */
     void trim(TopicMetadata topic, RecordCommand.Trim trim, RoutedRequest request) {
-        forwarder.toLeader(
-                request,
-                topic,
-                () ->
-                        forwarder.complete(
-                                request,
-                                ReplyCodecs.DONE,
-                                locate(topic, trim.topicOffset(), request)
-                                        .transform(
-                                                found ->
-                                                        found.succeeded()
-                                                                ? trimAt(
-                                                                        topic,
-                                                                        new TrimPoint(
-                                                                                trim.topicOffset(),
-                                                                                found.result()))
-                                                                : unlessTrimmed(found.cause()))));
+        forwarder.toLeader(request, topic, () -> trimHere(topic, trim.topicOffset(), request));
+    }
+
+    private void trimHere(TopicMetadata topic, long topicOffset, RoutedRequest request) {
+        Future<Void> trimmed =
+                locate(topic, topicOffset, request)
+                        .compose(
+                                place -> trimAt(topic, new TrimPoint(topicOffset, place)),
+                                RetentionHandlers::unlessTrimmed);
+        forwarder.complete(request, ReplyCodecs.DONE, trimmed);
     }
 
     private Future<CursorPosition> locate(

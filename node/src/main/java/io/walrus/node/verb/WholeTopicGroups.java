@@ -112,36 +112,31 @@ final class WholeTopicGroups {
                 .compose(
                         pinned ->
                                 router.call(pinned, codec)
-                                        .transform(
-                                                first ->
-                                                        first.failed()
-                                                                        && (pinned.groupId() != 0
-                                                                                || !isNoGroup(
-                                                                                        first
-                                                                                                .cause()))
-                                                                ? Future.failedFuture(first.cause())
-                                                                : askOthers(pinned, codec)
-                                                                        .compose(
-                                                                                others ->
-                                                                                        combine(
-                                                                                                first,
-                                                                                                others))));
+                                        .transform(first -> askOthers(pinned, codec, first)));
     }
 
-    private <T> Future<List<Optional<T>>> askOthers(PinnedCommand first, ReplyCodec<T> codec) {
-        List<TopicMetadata> partitions = partitionsOf(first);
+    /** Partition 0 may lack the group, unless the request names the group's id there. */
+    private <T> Future<List<T>> askOthers(
+            PinnedCommand pinned, ReplyCodec<T> codec, AsyncResult<T> first) {
+        if (first.failed() && (pinned.groupId() != 0 || !isNoGroup(first.cause()))) {
+            return Future.failedFuture(first.cause());
+        }
+        List<TopicMetadata> partitions = partitionsOf(pinned);
         return new ConcurrencyLimit(WholeTopics.IN_FLIGHT_MAX)
                 .each(
                         partitions.subList(1, partitions.size()),
-                        partition ->
-                                router.call(WholeTopics.pinned(first.request(), partition), codec)
-                                        .map(Optional::of)
-                                        .recover(
-                                                failure ->
-                                                        isNoGroup(failure)
-                                                                ? Future.succeededFuture(
-                                                                        Optional.empty())
-                                                                : Future.failedFuture(failure)));
+                        partition -> askOne(WholeTopics.pinned(pinned.request(), partition), codec))
+                .compose(others -> combine(first, others));
+    }
+
+    private <T> Future<Optional<T>> askOne(Command.OnTopic command, ReplyCodec<T> codec) {
+        return router.call(command, codec)
+                .map(Optional::of)
+                .recover(
+                        failure ->
+                                isNoGroup(failure)
+                                        ? Future.succeededFuture(Optional.empty())
+                                        : Future.failedFuture(failure));
     }
 
     private static <T> Future<List<T>> combine(AsyncResult<T> first, List<Optional<T>> others) {
