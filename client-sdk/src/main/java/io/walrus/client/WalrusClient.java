@@ -465,8 +465,16 @@ public interface WalrusClient {
      *     one that is {@code possible} with the present members
      */
     default Future<JsonObject> featureLevels() {
-        return acceptedJson(new Command.Health())
-                .map(health -> health.getJsonObject("feature_level"));
+        var health = new Command.Health();
+        var notServing = new Reply.Err(ErrorCode.NO_LEADER, "the node is starting or stopping");
+        return acceptedJson(health)
+                .map(json -> json.getJsonObject("feature_level"))
+                .compose(
+                        levels ->
+                                levels == null
+                                        ? Future.failedFuture(
+                                                WalrusClientException.refused(health, notServing))
+                                        : Future.succeededFuture(levels));
     }
 
     /**

@@ -67,11 +67,8 @@ final class ClusterUpgradeCommand implements Runnable {
             isUpgraded = upgrade(root, connection, levels, target);
         } finally {
             if (isJson) {
-                JsonObject json =
-                        (isUpgraded ? levelsOf(connection) : levels)
-                                .json()
-                                .copy()
-                                .put("target", target);
+                FeatureLevels now = isUpgraded ? levelsOf(connection) : levels;
+                JsonObject json = now.json().copy().put("target", target);
                 root.writeLine(json.put("upgraded", isUpgraded).encode());
             }
         }
@@ -93,7 +90,7 @@ final class ClusterUpgradeCommand implements Runnable {
     }
 
     private int targetIn(FeatureLevels levels) {
-        int newest = levels.current() + levels.higher().size();
+        int newest = levels.newest();
         int oldest = Math.max(TARGET_MIN, levels.current());
         if (to == null) {
             return newest;
@@ -136,8 +133,11 @@ final class ClusterUpgradeCommand implements Runnable {
             return false;
         }
         if (target > levels.possible()) {
+            String why = "nothing was changed, because not every node supports feature level ";
             throw refused(
-                    "nothing was changed, because not every node supports feature level " + target);
+                    levels.possible() > levels.current()
+                            ? "%s%d; '%s' works now".formatted(why, target, levels.command())
+                            : why + target);
         }
         if (isDryRun) {
             root.note("This was a dry run, so nothing was changed.");

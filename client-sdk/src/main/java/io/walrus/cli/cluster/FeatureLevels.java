@@ -10,7 +10,11 @@ record FeatureLevels(JsonObject json) {
         return json.getInteger("current");
     }
 
-    /** The highest level that every member supports. */
+    int newest() {
+        return current() + higher().size();
+    }
+
+    /** The highest level to which the members allow an upgrade, or else the current one. */
     int possible() {
         return json.getInteger("possible");
     }
@@ -49,9 +53,13 @@ record FeatureLevels(JsonObject json) {
             return current() + " (the newest)";
         }
         return possible() > current()
-                ? "%d ('walrus cluster upgrade' can raise it to %d)"
-                        .formatted(current(), possible())
+                ? "%d ('%s' can raise it to %d)".formatted(current(), command(), possible())
                 : current() + " (not every node is known to support a higher one)";
+    }
+
+    /** The command that raises the level as far as possible. */
+    String command() {
+        return "walrus cluster upgrade" + (possible() < newest() ? " --to " + possible() : "");
     }
 
     private List<JsonObject> rows(String key) {

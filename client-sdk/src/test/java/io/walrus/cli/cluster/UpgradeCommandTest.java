@@ -63,6 +63,7 @@ final class UpgradeCommandTest extends CliAtServer {
         CliRun run = run("cluster", "upgrade", "--yes");
         assertThat(run.exitCode()).isOne();
         assertThat(run.out()).contains("Node 2 supports only level 8");
+        assertThat(run.err()).contains("'walrus cluster upgrade --to 8' works now");
         assertNotUpgraded();
 
         assertThat(run("cluster", "upgrade", "--yes", "--to", "8").out())

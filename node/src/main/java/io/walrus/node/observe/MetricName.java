@@ -21,7 +21,7 @@ enum MetricName {
             "feature.level.possible",
             Type.GAUGE,
             "",
-            "The highest feature level that every member supports"),
+            "The feature level to which the cluster can be upgraded now"),
     APPENDED_ENTRIES(
             "appended.entries",
             Type.COUNTER,

@@ -81,10 +81,13 @@ public record UpgradeStatus(
                 .anyMatch(segment -> segment.isLost(view));
     }
 
-    /** The highest level that every member supports, and at least the current one. */
+    /** The highest level to which the members allow an upgrade, or else the current one. */
     public int possible() {
         int common = supported.values().stream().min(Integer::compare).orElse(current);
-        return Math.max(current, Math.min(common, FeatureLevel.NEWEST));
+        // The lower levels have no command of their own, so UPGRADE refuses them.
+        return common < FeatureLevel.SIZES
+                ? current
+                : Math.max(current, Math.min(common, FeatureLevel.NEWEST));
     }
 
     JsonObject toJson() {

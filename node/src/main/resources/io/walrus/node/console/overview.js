@@ -118,7 +118,7 @@ async function drawCharts(beat) {
 
 function upgradeAdvice({current, possible, older_members: older, waiting}) {
   return [
-    possible > current && [`Feature level ${possible} is available. To see what it enables, run `, el('code', {}, 'walrus cluster upgrade --dry-run'), '. '],
+    possible > current && [`Feature level ${possible} is available. To see what it enables, run `, el('code', {}, `walrus cluster upgrade${older.length > 0 ? ` --to ${possible}` : ''} --dry-run`), '. '],
     older.length > 0 && `The newest feature level needs the new version on ${older.map(one => `node ${one.node}`).join(', ')}. `,
     waiting.length > 0 && `Waiting for an upgrade: ${waiting.join('; ')}.`,
   ].flat();

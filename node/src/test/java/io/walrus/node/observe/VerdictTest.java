@@ -51,6 +51,14 @@ final class VerdictTest {
     }
 
     @Test
+    void levelThatNoUpgradeCanTargetIsNotOffered() {
+        List<NodeCondition> nodes = List.of(supporting(1, 9, ""), supporting(2, 4, ""));
+
+        assertThat(UpgradeStatus.of(ClusterMetadata.EMPTY, nodes).possible())
+                .isEqualTo(FeatureLevel.FIRST);
+    }
+
+    @Test
     void earlierReleaseNeverCountsAsSupportingTheNewestLevel() {
         var downgraded = new NodeCondition(2, 1, true, 0, List.of(), false);
 
