@@ -124,6 +124,9 @@ public final class LocalCluster {
      * Their files are kept.
      */
     public Future<Void> stop() {
-        return Future.join(nodes.stream().map(WalrusNode::stopAtOnce).toList()).mapEmpty();
+        // A node needs the others to store its cursors.
+        return Future.join(nodes.stream().map(WalrusNode::storeCursors).toList())
+                .compose(stored -> Future.join(nodes.stream().map(WalrusNode::stopAtOnce).toList()))
+                .mapEmpty();
     }
 }

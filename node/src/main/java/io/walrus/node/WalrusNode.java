@@ -163,6 +163,10 @@ public final class WalrusNode {
         return stopOnce(wiring::stop);
     }
 
+    Future<Void> storeCursors() {
+        return wiring.storeCursors();
+    }
+
     /** Only the first caller hears of a failure. */
     private Future<Void> stopOnce(Supplier<Future<Void>> stopping) {
         Life before = life.getAndSet(Life.STOPPED);

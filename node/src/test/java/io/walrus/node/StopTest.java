@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The end of a stop is reported even if Vert.x was closed as its last step. */
+/** A stop stores the cursors, and reports its end even if Vert.x was closed as its last step. */
 class StopTest {
 
     @TempDir private Path dir;
@@ -45,6 +49,54 @@ class StopTest {
                 assertThat(client.ask("PUT t " + entry)).isEqualTo("OK");
                 assertThat(client.ask("GET t")).isEqualTo("OK " + entry);
             }
+        }
+    }
+
+    @Test
+    void plannedStopRepeatsNoEntryOfAReaderThatKeepsReading() {
+        int next = 0;
+        try (NodeFixture node = NodeFixture.start(dir);
+                RawClient client = node.connect()) {
+            client.ask("REGISTER t");
+            assertThat(client.ask("READS t at-least-once")).isEqualTo("OK");
+            List<Buffer> entries =
+                    IntStream.range(0, 900).mapToObj(entry -> Buffer.buffer("" + entry)).toList();
+            NodeFixture.await(node.node().client().appendBatch("t", entries));
+            Future<Void> stopped = node.node().stop();
+            try {
+                while (client.ask("GET t").equals("OK " + next)) {
+                    next++;
+                }
+            } catch (UncheckedIOException closed) {
+                // The node has closed its port.
+            }
+            NodeFixture.await(stopped);
+        }
+        try (NodeFixture node = NodeFixture.start(dir);
+                RawClient client = node.connect()) {
+            client.ask("PUT t 900");
+            assertThat(client.ask("GET t")).isEqualTo("OK " + next);
+        }
+    }
+
+    @Test
+    void plannedStopOfALocalClusterRepeatsNoEntry() throws IOException {
+        Vertx vertx = Vertx.vertx();
+        try {
+            for (int entry = 0; entry < 3; entry++) {
+                LocalCluster cluster = LocalCluster.create(vertx, dir, 3, 0, draft -> {});
+                NodeFixture.await(cluster.start());
+                try (RawClient client = RawClient.connect(cluster.nodes().get(0).clientPort())) {
+                    client.ask("REGISTER t");
+                    assertThat(client.ask("READS t at-least-once")).isEqualTo("OK");
+                    assertThat(client.ask("PUT t " + entry)).isEqualTo("OK");
+                    assertThat(client.ask("GET t")).isEqualTo("OK " + entry);
+                } finally {
+                    NodeFixture.await(cluster.stop());
+                }
+            }
+        } finally {
+            NodeFixture.await(vertx.close());
         }
     }
 

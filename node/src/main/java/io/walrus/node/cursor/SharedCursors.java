@@ -109,10 +109,7 @@ public final class SharedCursors implements Rollover.Cursors {
         return (rule == ReadRule.AS_NODE ? nodeRule : rule) == ReadRule.AT_LEAST_ONCE;
     }
 
-    /**
-     * Stores the positions of all at-least-once cursors now. The stage fails if one of them cannot
-     * be stored.
-     */
+    /** Stores the positions of all at-least-once cursors now, and completes once all were tried. */
     public CompletionStage<Void> storeAll() {
         // A cursor stores its position before any move, even one that changes nothing.
         return CompletableFuture.allOf(

@@ -64,6 +64,7 @@ import java.util.function.LongSupplier;
  * order, but for the client port, on which routing still answers.
  */
 public final class NodeWiring {
+    private static final long CURSORS_MILLIS_MAX = 2_000;
 
     private static final System.Logger LOG = System.getLogger(NodeWiring.class.getName());
     private static final long LEASE_SYNC_MILLIS = 100;
@@ -530,14 +531,24 @@ public final class NodeWiring {
             return Future.succeededFuture();
         }
         // A handover stores a topic's cursor too, but there may be no node to hand over to.
-        CompletableFuture<Void> cursorsStored =
-                plane.maintenance()
-                        .storeCursors()
-                        .toCompletableFuture()
-                        .orTimeout(millisMax, TimeUnit.MILLISECONDS);
+        Future<Void> cursorsStored = storeCursors();
         return membership
                 .transferLeadership(millisMax)
-                .eventually(() -> Future.fromCompletionStage(cursorsStored))
+                .eventually(() -> cursorsStored)
+                .otherwiseEmpty();
+    }
+
+    /**
+     * Stores the at-least-once cursors, and never fails. A stop does this first, while other nodes
+     * that stop too can still confirm it, and again after the last read.
+     */
+    public Future<Void> storeCursors() {
+        if (plane == null) {
+            return Future.succeededFuture();
+        }
+        CompletableFuture<Void> stored = plane.maintenance().storeCursors().toCompletableFuture();
+        return Future.fromCompletionStage(
+                        stored.orTimeout(CURSORS_MILLIS_MAX, TimeUnit.MILLISECONDS))
                 .otherwiseEmpty();
     }
 
@@ -560,6 +571,7 @@ public final class NodeWiring {
                 .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
                 .eventually(this::releaseClientPort)
                 .eventually(kafka::close)
+                .eventually(this::storeCursors)
                 .eventually(this::closePeers)
                 .eventually(this::stopMetadata)
                 .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
