@@ -15,6 +15,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 
 /** What the tests of commands share: a server, and runs of the command line against it. */
+@SuppressWarnings({"exports", "missing-explicit-ctor"}) // A test class is no part of the API.
 public abstract class CliAtServer {
 
     public final Vertx vertx = Vertx.vertx();

@@ -17,6 +17,7 @@ import java.util.function.ToIntFunction;
 import picocli.CommandLine;
 
 /** One run of the command line in this process: what went in, what came out. */
+@SuppressWarnings("missing-explicit-ctor") // A test class is no part of the module's API.
 public final class CliRun {
 
     public final ByteArrayOutputStream outBytes = new ByteArrayOutputStream();
