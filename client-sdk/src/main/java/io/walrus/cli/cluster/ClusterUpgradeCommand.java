@@ -98,11 +98,12 @@ final class ClusterUpgradeCommand implements Runnable {
         if (to != levels.current() && (to < oldest || to > newest)) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
-                    "--to must be %s, got %d; the cluster is at feature level %d, which cannot be lowered"
+                    "--to must be %s, got %d; the cluster is at feature level %d%s"
                             .formatted(
                                     oldest == newest ? newest : "from " + oldest + " to " + newest,
                                     to,
-                                    levels.current()));
+                                    levels.current(),
+                                    to < levels.current() ? ", which cannot be lowered" : ""));
         }
         return to;
     }
