@@ -261,7 +261,11 @@ public interface WalrusClient {
      */
     Future<Place> cursor(String topic, String name);
 
-    /** Returns the topic offset of a {@linkplain #cursor named cursor}. */
+    /**
+     * Returns the topic offset of a {@linkplain #cursor named cursor}. Fails with {@code GONE} if
+     * the cursor is in a segment that was removed so long ago that its offsets are no longer known.
+     * Such a cursor can still be {@linkplain #commit(String, String, long) committed}.
+     */
     default Future<Long> cursorOffset(String topic, String name) {
         return cursor(topic, name).compose(place -> topicOffset(topic, place));
     }
@@ -304,7 +308,7 @@ public interface WalrusClient {
      * @param fromOffset the {@linkplain #cursorOffset topic offset} where the cursor is expected to
      *     be
      * @return a future that fails with {@code CURSOR_MOVED} if the cursor is at neither offset, and
-     *     like {@link #locate} for the new one
+     *     otherwise like {@link #cursorOffset} and {@link #locate}
      */
     default Future<Void> seek(String topic, String name, long fromOffset, long toOffset) {
         Future<Place> at = cursor(topic, name);
