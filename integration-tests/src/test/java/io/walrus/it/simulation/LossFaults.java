@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.node.directory.RecoveryPlan;
@@ -81,7 +82,8 @@ final class LossFaults {
         Node node = time.oneOf(cluster.serving());
         Losses losses = node.plane().losses();
         String store = cluster.consensus.state().node(machine.id).orElseThrow().storeId();
-
+        cluster.levels.expect(FeatureLevel.RECOVERY);
+        await(losses.beforeRemoval(machine.id, true));
         Outcome outcome =
                 await(node.member().propose(new MetadataCommand.ExpelNode(machine.id, store)));
         assertThat(outcome.isApplied()).as("%s", outcome).isTrue();

@@ -58,6 +58,7 @@ final class ScriptedLossScopeTest {
                 script -> {
                     var faults = new LossFaults(script.clients);
                     script.cluster.levels.upgrade(level);
+                    script.cluster.consensus.limitFeatureLevel(level);
                     script.clients.insist(new Command.Replicas(TOPIC, 2));
                     script.append(List.of("first"));
                     script.clients.insist(new Command.Roll(TOPIC));

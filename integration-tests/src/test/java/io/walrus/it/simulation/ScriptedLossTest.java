@@ -7,6 +7,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.observe.HealthReason;
@@ -242,10 +243,25 @@ final class ScriptedLossTest {
     }
 
     @Test
-    void clusterBeforeItsUpgradeGetsItsOffsetsBackAndNamesWhatHasToWait() {
+    void forcedRemovalBeforeAnUpgradeStillGivesUpItsSegments() {
         runAt(
                 FeatureLevel.OPERATIONS,
                 (script, faults) -> {
+                    Machine only = aloneInSegmentTwo(script, "a", "b");
+                    roll(script);
+
+                    faults.removeByForce(only);
+
+                    assertThat(script.segment(2).loss()).isEqualTo(Loss.GIVEN_UP);
+                });
+    }
+
+    @Test
+    void clusterWithAnOlderMemberGetsItsOffsetsBackAndNamesWhatHasToWait() {
+        runAt(
+                FeatureLevel.OPERATIONS,
+                (script, faults) -> {
+                    script.cluster.consensus.limitFeatureLevel(FeatureLevel.OPERATIONS);
                     Machine only = aloneInSegmentTwo(script, "a", "b");
                     roll(script);
                     for (String entry : List.of("c", "d")) {
@@ -261,6 +277,7 @@ final class ScriptedLossTest {
 
                     assertThat(refusal.code()).isEqualTo(ErrorCode.UNSUPPORTED);
                     assertThat(refusal.message()).contains("walrus cluster upgrade");
+                    script.cluster.consensus.limitFeatureLevel(FeatureLevel.NEWEST);
                     script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     assertThat(faults.acceptLoss(TOPIC)).isEqualTo(1);
                     assertThat(getAll(script)).containsExactly("first", "c", "d");

@@ -189,7 +189,8 @@ public final class RaftMembershipChanges implements MembershipChanges {
                             if (drained instanceof Reply.Err) {
                                 return undrainThen(drained);
                             }
-                            return settleData(force, isCopied)
+                            return ours(plane.losses().beforeRemoval(nodeId, force))
+                                    .compose(prepared -> settleData(force, isCopied))
                                     .compose(settled -> leaveUnless(settled, force));
                         });
     }
@@ -250,7 +251,8 @@ public final class RaftMembershipChanges implements MembershipChanges {
         if (metadata.liveNodes().contains(node)) {
             return done(isAlive(node));
         }
-        return untilDone(() -> removeOnce(node, force), LEAVE_TRIES_MAX)
+        return ours(plane.losses().beforeRemoval(node, force))
+                .compose(prepared -> untilDone(() -> removeOnce(node, force), LEAVE_TRIES_MAX))
                 .compose(outcome -> ours(metadata.catchUp()).map(seen -> outcome))
                 .map(outcome -> removedOr(node, outcome))
                 .compose(

@@ -86,6 +86,19 @@ public final class Upgrades {
     }
 
     /**
+     * Asks for {@link FeatureLevel#RECOVERY} before an operator removes a node with lost entries.
+     * Version 0.2.0 let groups continue after such a removal, which now needs a record of the loss.
+     */
+    public static CompletionStage<Outcome> requireForRemoval(MetadataService metadata) {
+        return metadata.view().featureLevel() >= FeatureLevel.RECOVERY
+                ? require(metadata, FeatureLevel.RECOVERY)
+                : raise(
+                        metadata,
+                        new UseFeatureLevel(FeatureLevel.RECOVERY),
+                        "a node with lost entries is being removed");
+    }
+
+    /**
      * Requires {@link FeatureLevel#OPERATIONS} for a node that was started with a zone or a
      * rebalance rate, and retries until the cluster has that level or the node stops.
      */

@@ -91,6 +91,23 @@ public final class Losses {
     }
 
     /**
+     * Lets the removal of a node record what it gives up. Without the feature level, even a safe
+     * removal could be taken for the decision to give up what the node's earlier store held. The
+     * stage completes normally if a member is too old, because the removal must still work.
+     */
+    public CompletionStage<Void> beforeRemoval(int nodeId, boolean isForced) {
+        ClusterMetadata view = metadata.view();
+        boolean losesEntries =
+                isForced
+                        && view.node(nodeId)
+                                .filter(node -> !view.onlyAt(nodeId, node.storeId()).isEmpty())
+                                .isPresent();
+        return losesEntries || !missingOn(view, nodeId).isEmpty()
+                ? Upgrades.requireForRemoval(metadata).thenAccept(outcome -> {})
+                : DONE;
+    }
+
+    /**
      * Gives up the missing segments that had a replica on a node that is removed by force. The
      * removal itself covers only the node's current store, and only at the feature level.
      */
