@@ -44,8 +44,8 @@ class RecordInputTest {
                 "tail t --show keys | some of partition, offset",
                 "tail t --show key -o json | cannot be combined",
                 "tail t --from 42 | write offset:42",
-                "fetch t 1 | either SEGMENT and OFFSET, or --offset",
-                "fetch t 1 0 --offset 0 | either SEGMENT and OFFSET, or --offset",
+                "fetch t 1 | fetch requires a topic offset",
+                "fetch t 1 0 --offset 0 | --offset cannot be combined with SEGMENT and OFFSET",
                 "topic create t --partitions 0 | between 1 and 10000",
                 "topic trim t 1900000000 --yes | write offset:1900000000",
                 "topic trim t -7d | add --yes"
