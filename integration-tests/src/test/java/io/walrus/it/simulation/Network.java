@@ -20,7 +20,7 @@ final class Network {
     private static final long LATENCY_NANOS = 150_000;
     private static final int RETRANSMIT_MILLIS = 200;
 
-    private final Timeline time;
+    final Timeline time;
     private final boolean[][] isCut;
     private final int[][] delayMillisMax;
 

@@ -222,25 +222,46 @@ final class Node {
         if (command instanceof GroupCommand.Move) {
             cluster.levels.expect(FeatureLevel.OPERATIONS);
         }
+        accept(command, isPeer, answer)
+                .ifPresent(
+                        checked -> SessionlessRequests.dispatch(plane(), command, isPeer, checked));
+    }
+
+    /** Serves appends that arrived in one socket read. */
+    void serveAppends(List<Command> appends, boolean isPeer, List<Consumer<Reply>> answers) {
+        List<Command> accepted = new ArrayList<>();
+        List<Consumer<Reply>> checked = new ArrayList<>();
+        for (int i = 0; i < appends.size(); i++) {
+            Optional<Consumer<Reply>> answer = accept(appends.get(i), isPeer, answers.get(i));
+            if (answer.isPresent()) {
+                accepted.add(appends.get(i));
+                checked.add(answer.get());
+            }
+        }
+        SessionlessRequests.append(plane(), accepted, isPeer, checked);
+    }
+
+    /**
+     * Returns what checks and passes on the reply, or nothing if the script refuses the request.
+     */
+    private Optional<Consumer<Reply>> accept(
+            Command command, boolean isPeer, Consumer<Reply> answer) {
         Consumer<Reply> watched = isPeer ? answer : health().watch(command, answer);
         if (isPeer) {
             peerRequests.merge(command.verb(), 1, Integer::sum);
             if (unknownToPeers.contains(command.verb())) {
                 answer.accept(new Reply.Err(ErrorCode.NO_COMMAND, "no such command"));
-                return;
+                return Optional.empty();
             }
         }
         ErrorCode refusal = isPeer ? peerRefusals.get(command.verb()) : null;
         if (refusal != null) {
             answer.accept(new Reply.Err(refusal, "the script refuses " + command.verb()));
-            return;
+            return Optional.empty();
         }
         long number = requests++;
         unanswered.put(number, new Unanswered(command, cluster.time.millis()));
-        SessionlessRequests.dispatch(
-                plane(),
-                command,
-                isPeer,
+        return Optional.of(
                 reply -> {
                     cluster.time.note(
                             () ->

@@ -83,7 +83,8 @@ final class RecordClients {
     }
 
     int batchSize() {
-        return --batchesUntilLarge == 0 ? LARGE_BATCH : time.between(1, 3);
+        // Single records are frequent, because a node joins them.
+        return --batchesUntilLarge == 0 ? LARGE_BATCH : Math.max(1, time.between(-1, 3));
     }
 
     /** A batch to send once. Whatever the reply, it must be stored completely or not at all. */

@@ -6,16 +6,21 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.client.ServerCheck;
 import io.walrus.client.WalrusClientException;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A connection to one run of a node. Requests arrive in order and are answered in order. After a
- * time-out the sender gives the connection up, but the requests in it still arrive.
+ * time-out the sender gives the connection up, but the requests in it still arrive. Appends of
+ * records that are sent at the same instant arrive in one read, so the node may join them.
  */
 final class Socket {
 
@@ -43,12 +48,19 @@ final class Socket {
     private final Network.Pipe replies;
     private final Deque<Call> sent = new ArrayDeque<>();
     private final Deque<Call> received = new ArrayDeque<>();
+    private final Timeline time;
     private boolean isClosed;
+
+    /** The appends of records that were transmitted last, all at {@link #lastReadNanos}. */
+    private List<Call> lastRead = List.of();
+
+    private long lastReadNanos;
 
     /** While true, requests wait in {@link #sent} and are not transmitted. */
     private boolean isVerifying;
 
     Socket(Network network, int from, Sender sender, Node server, int timeoutMillis) {
+        this.time = network.time;
         this.sender = sender;
         this.server = server;
         this.isPeer = from != Network.CLIENTS;
@@ -108,7 +120,15 @@ final class Socket {
     }
 
     private void transmit(Call call) {
-        requests.send(() -> server.process().run(() -> serve(call)));
+        boolean isRecords = call.command.unpinned() instanceof RecordCommand.Append;
+        if (isRecords && !lastRead.isEmpty() && lastReadNanos == time.nanos()) {
+            lastRead.add(call);
+            return;
+        }
+        List<Call> read = new ArrayList<>(List.of(call));
+        lastRead = isRecords ? read : List.of();
+        lastReadNanos = time.nanos();
+        requests.send(() -> server.process().run(() -> serve(read)));
     }
 
     Future<Reply> send(Command command) {
@@ -130,18 +150,26 @@ final class Socket {
         return call.answer.future();
     }
 
-    private void serve(Call call) {
-        received.add(call);
-        server.serve(
-                call.command,
-                isPeer,
-                reply -> {
-                    call.reply = reply;
-                    while (!received.isEmpty() && received.element().reply != null) {
-                        Call answered = received.remove();
-                        replies.send(() -> sender.schedule(0, () -> complete(answered)));
-                    }
-                });
+    private void serve(List<Call> read) {
+        received.addAll(read);
+        if (read.size() == 1) {
+            server.serve(read.get(0).command, isPeer, answerOf(read.get(0)));
+        } else {
+            server.serveAppends(
+                    read.stream().map(call -> call.command).toList(),
+                    isPeer,
+                    read.stream().map(this::answerOf).toList());
+        }
+    }
+
+    private Consumer<Reply> answerOf(Call call) {
+        return reply -> {
+            call.reply = reply;
+            while (!received.isEmpty() && received.element().reply != null) {
+                Call answered = received.remove();
+                replies.send(() -> sender.schedule(0, () -> complete(answered)));
+            }
+        };
     }
 
     private void complete(Call call) {

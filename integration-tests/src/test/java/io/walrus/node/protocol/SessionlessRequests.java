@@ -15,6 +15,21 @@ public final class SessionlessRequests {
 
     private SessionlessRequests() {}
 
+    /** Serves appends that arrived in one socket read; each has its own consumer of the reply. */
+    public static void append(
+            DataPlaneWiring node,
+            List<Command> appends,
+            boolean isPeer,
+            List<Consumer<Reply>> answers) {
+        new AppendBatcher(
+                        node.dataPlane(),
+                        isPeer,
+                        false,
+                        (index, reply) -> answers.get(index).accept(reply),
+                        Runnable::run)
+                .start(List.copyOf(appends));
+    }
+
     /**
      * Serves one request.
      *
@@ -24,13 +39,7 @@ public final class SessionlessRequests {
     public static void dispatch(
             DataPlaneWiring node, Command command, boolean isPeer, Consumer<Reply> answer) {
         if (command.verb().group() == Verb.Group.APPEND) {
-            new AppendBatcher(
-                            node.dataPlane(),
-                            isPeer,
-                            false,
-                            (index, reply) -> answer.accept(reply),
-                            Runnable::run)
-                    .start(List.of(command));
+            append(node, List.of(command), isPeer, List.of(answer));
         } else if (command instanceof Command.Bulk bulk) {
             BulkRequests.answer(
                     bulk,

@@ -123,7 +123,8 @@ final class AppendQueue {
             }
             long patienceNanos = request.isPatient() ? deadlineNanos - clockNanos.getAsLong() : 0;
             var append =
-                    new PendingAppend(submitted++, request, deadlineNanos, patienceNanos, listener);
+                    new PendingAppend(submitted, request, deadlineNanos, patienceNanos, listener);
+            submitted += Math.max(1, request.count());
             if (waiting.isEmpty()) {
                 then = send(append);
             } else {
@@ -169,23 +170,29 @@ final class AppendQueue {
 
     /** Tries the waiting appends again, in order; called when the view or a writer has changed. */
     void flush() {
-        var then = new ArrayList<Runnable>();
+        Runnable then;
         synchronized (this) {
             if (waiting.isEmpty()) {
                 return;
             }
             List<PendingAppend> again = new ArrayList<>(waiting.values());
             waiting.clear();
-            for (PendingAppend append : again) {
-                if (waiting.isEmpty()) {
-                    then.add(send(append));
-                } else {
-                    keep(append);
-                }
-            }
+            then = sendInOrder(again);
             stopWaitingIfEmpty();
         }
-        then.forEach(Runnable::run);
+        then.run();
+    }
+
+    private Runnable sendInOrder(List<PendingAppend> appends) {
+        var then = new ArrayList<Runnable>();
+        for (PendingAppend append : appends) {
+            if (waiting.isEmpty()) {
+                then.add(send(append));
+            } else {
+                keep(append);
+            }
+        }
+        return () -> then.forEach(Runnable::run);
     }
 
     /**
@@ -259,7 +266,10 @@ final class AppendQueue {
         }
         Admission admission = routing.admit(append.request(), now);
         if (admission instanceof Admission.Refused refused) {
-            return () -> append.fail(refused.failure());
+            // The limits of a batch apply to each joined record, not to their sum.
+            return append.request().isJoinedRecords()
+                    ? sendInOrder(append.split())
+                    : () -> append.fail(refused.failure());
         }
         if (admission instanceof Admission.Later later) {
             keep(append);
@@ -365,10 +375,28 @@ final class AppendQueue {
             failInFlight(append, code, refused.why());
         } else if (outcome instanceof Unknown unknown) {
             failInFlight(append, ErrorCode.UNKNOWN, unknown.why());
+        } else if (outcome instanceof AppendOutcome.Split split) {
+            List<PendingAppend> singles = splitInFlight(append);
+            for (int i = 0; i < singles.size(); i++) {
+                settle(singles.get(i), split.outcomes().get(i));
+            }
         }
     }
 
+    private synchronized List<PendingAppend> splitInFlight(PendingAppend append) {
+        inFlight += append.count() - 1;
+        return append.split();
+    }
+
     private void settle(PendingAppend append, Route.Remote leader, ForwardedAppend answer) {
+        if (append.request().isJoinedRecords() && !answer.isUniform()) {
+            List<PendingAppend> singles = splitInFlight(append);
+            List<ForwardedAppend> answers = answer.split();
+            for (int i = 0; i < singles.size(); i++) {
+                settle(singles.get(i), leader, answers.get(i));
+            }
+            return;
+        }
         PendingAppend rest = append;
         for (ForwardedAppend.Part part : answer.parts()) {
             if (part.reply() instanceof Reply.Err err && err.code() == ErrorCode.OUT_OF_ORDER) {

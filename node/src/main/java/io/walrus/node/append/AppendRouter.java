@@ -304,7 +304,8 @@ public final class AppendRouter {
                         first.isNone() ? 0 : first.producer(),
                         first.isNone() ? 0 : first.sequence(),
                         first.origin().ordinal(),
-                        request.payloads());
+                        request.payloads(),
+                        !request.isJoinedRecords());
             }
             return first.isNone()
                     ? peers.append(node, segment.id(), request.payloads(), request.isAtomic())

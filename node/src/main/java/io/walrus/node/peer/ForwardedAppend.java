@@ -1,6 +1,8 @@
 package io.walrus.node.peer;
 
 import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -17,4 +19,28 @@ public record ForwardedAppend(List<Part> parts, int remaining, String why) {
      * Reply.Err}.
      */
     public record Part(int count, Reply reply) {}
+
+    /** Whether all entries were stored in a row, or all may be routed again. */
+    public boolean isUniform() {
+        return parts.isEmpty()
+                || (remaining == 0
+                        && parts.size() == 1
+                        && parts.get(0).reply() instanceof Reply.Place);
+    }
+
+    /** The answer that each entry would have had if it had been forwarded alone. */
+    public List<ForwardedAppend> split() {
+        var answers = new ArrayList<ForwardedAppend>();
+        for (Part part : parts) {
+            for (int i = 0; i < part.count(); i++) {
+                Reply reply =
+                        part.reply() instanceof Reply.Place first
+                                ? new Reply.Place(first.segment(), first.offset() + i)
+                                : part.reply();
+                answers.add(PeerLinks.ofBatch(1, reply));
+            }
+        }
+        answers.addAll(Collections.nCopies(remaining, new ForwardedAppend(List.of(), 1, why)));
+        return answers;
+    }
 }

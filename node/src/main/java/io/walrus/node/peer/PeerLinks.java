@@ -243,7 +243,7 @@ public final class PeerLinks {
     }
 
     /**
-     * As {@link #append}, for encoded records, which always stay together.
+     * As {@link #append}, for encoded records.
      *
      * @param producer the id of the producer that numbers them, or 0 if they have no numbers
      * @param origin tells the leader which rules apply to the numbers; 0 for those of APPENDR
@@ -255,12 +255,13 @@ public final class PeerLinks {
             long producer,
             long sequence,
             int origin,
-            List<ByteBuffer> records) {
+            List<ByteBuffer> records,
+            boolean isAtomic) {
         return forward(
                 node,
                 segment.topic(),
                 records,
-                true,
+                isAtomic,
                 (ahead, entries) ->
                         new PinnedCommand(
                                 topicId,
@@ -269,7 +270,7 @@ public final class PeerLinks {
                                         segment.topic(),
                                         segment.number(),
                                         producer,
-                                        sequence,
+                                        producer == 0 ? 0 : sequence + ahead,
                                         entries)));
     }
 
@@ -334,7 +335,7 @@ public final class PeerLinks {
                 "the leader did not answer: " + failure.getMessage());
     }
 
-    private static ForwardedAppend ofBatch(int count, Reply reply) {
+    static ForwardedAppend ofBatch(int count, Reply reply) {
         return mayBeRoutedAgain(reply)
                 ? new ForwardedAppend(List.of(), count, ((Reply.Err) reply).message())
                 : new ForwardedAppend(List.of(new ForwardedAppend.Part(count, reply)), 0, "");

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Joins the single entries that one socket read brought for the same topic into one append, and
  * gives each request its reply. For a topic with several partitions, it routes each PUT by its key
- * and refuses the other appends.
+ * and refuses the other appends. Single records are joined with each other, but never across
+ * another append to their partition.
  *
  * <p>Used on the session's event loop; results come on any thread and go back through {@code
  * onLoop}.
@@ -50,14 +51,16 @@ final class AppendBatcher {
      * @param segment the only segment that may store them; 0: whichever is open
      * @param producer the id of the producer that numbers them; -1: they have no numbers
      * @param topicId the only incarnation of the topic that may store them; 0: any
+     * @param isRecords the entries are encoded records
      */
-    private record Destination(String topic, int segment, long producer, long topicId) {
+    private record Destination(
+            String topic, int segment, long producer, long topicId, boolean isRecords) {
         static Destination of(String topic, int segment) {
-            return new Destination(topic, segment, ProducerSequence.NONE.producer(), 0);
+            return new Destination(topic, segment, ProducerSequence.NONE.producer(), 0, false);
         }
 
         Destination in(String storedName) {
-            return new Destination(storedName, segment, producer, topicId);
+            return new Destination(storedName, segment, producer, topicId, isRecords);
         }
     }
 
@@ -67,6 +70,10 @@ final class AppendBatcher {
     private final Consumer<Runnable> onLoop;
     private final boolean ownsBuffers;
     private final Map<Destination, Batch> open = new LinkedHashMap<>();
+
+    /** The open batch of records for each partition. Either this or {@link #open} is empty. */
+    private final Map<String, Batch> openRecords = new LinkedHashMap<>();
+
     private List<Request> requests = List.of();
 
     /** The open batch that got the last entry, which is usually the right one for the next. */
@@ -115,7 +122,7 @@ final class AppendBatcher {
                 addNumbered(numbered, pinned.topicId(), i);
             } else if (request instanceof Command command
                     && command.unpinned() instanceof RecordCommand.Append records) {
-                sendRecords(
+                addRecords(
                         records,
                         command instanceof PinnedCommand pinned ? pinned.topicId() : 0,
                         originOf(command),
@@ -133,13 +140,15 @@ final class AppendBatcher {
     /** Single entries whose numbers follow each other travel together. */
     private void addNumbered(Command.AppendNumbered numbered, long topicId, int index) {
         var to =
-                new Destination(numbered.topic(), numbered.segment(), numbered.producer(), topicId);
+                new Destination(
+                        numbered.topic(), numbered.segment(), numbered.producer(), topicId, false);
         if (numbered.entries().size() > 1) {
             sendAtomic(to, Verb.APPENDP, numbered.sequence(), numbered.entries(), index);
             return;
         }
+        sendRecords();
         Batch batch = open.get(to);
-        if (batch != null && batch.sequence + batch.payloads.size() != numbered.sequence()) {
+        if (batch != null && !batch.isFollowedBy(numbered.sequence())) {
             send(batch);
             batch = null;
         }
@@ -153,6 +162,7 @@ final class AppendBatcher {
     /** The open batch for entries without numbers. */
     private Batch batchFor(String topic, int segment) {
         if (last == null || last.to.segment() != segment || !last.to.topic().equals(topic)) {
+            sendRecords();
             last = open.computeIfAbsent(Destination.of(topic, segment), to -> new Batch(to, -1));
         }
         return last;
@@ -185,15 +195,34 @@ final class AppendBatcher {
     }
 
     private void send(Batch batch) {
-        open.remove(batch.to);
+        if (batch.to.isRecords()) {
+            openRecords.remove(ClientRequests.storedName(batch.to.topic()));
+        } else {
+            open.remove(batch.to);
+        }
         last = null;
         batch.send();
     }
 
     private void sendAll() {
-        open.values().forEach(Batch::send);
-        open.clear();
+        sendPlain();
+        sendRecords();
+    }
+
+    private void sendPlain() {
+        sendAndClear(open);
         last = null;
+    }
+
+    private void sendRecords() {
+        sendAndClear(openRecords);
+    }
+
+    private static void sendAndClear(Map<?, Batch> batches) {
+        if (!batches.isEmpty()) {
+            batches.values().forEach(Batch::send);
+            batches.clear();
+        }
     }
 
     /** Sends the entries of one request, which stay together, behind those that came before it. */
@@ -214,19 +243,36 @@ final class AppendBatcher {
                 : ProducerSequence.Origin.NATIVE;
     }
 
-    private void sendRecords(
+    /** A Kafka batch is never joined, because its origin applies to that batch only. */
+    private void addRecords(
             RecordCommand.Append append, long topicId, ProducerSequence.Origin origin, int index) {
-        sendAll();
         var first =
                 append.producer() == 0
                         ? ProducerSequence.NONE
                         : new ProducerSequence(append.producer(), append.sequence(), origin);
-        List<ByteBuffer> records = stored(append.entries(), !first.isNone());
-        sendWhole(
-                append.topic(),
-                Verb.APPENDR,
-                new AppendRequest(records, true, isPeer, append.segment(), first, topicId, true),
-                index);
+        var to = new Destination(append.topic(), append.segment(), first.producer(), topicId, true);
+        if (append.entries().size() > 1 || first.isKafka()) {
+            sendAll();
+            List<ByteBuffer> records = stored(append.entries(), !first.isNone());
+            sendWhole(
+                    to.topic(),
+                    Verb.APPENDR,
+                    request(to, first.sequence(), records, true).from(first.origin()),
+                    index);
+            return;
+        }
+        sendPlain();
+        String partition = ClientRequests.storedName(to.topic());
+        Batch batch = openRecords.get(partition);
+        if (batch != null && !(batch.to.equals(to) && batch.isFollowedBy(first.sequence()))) {
+            send(batch);
+            batch = null;
+        }
+        if (batch == null) {
+            batch = new Batch(to, first.sequence());
+            openRecords.put(partition, batch);
+        }
+        add(batch, append.entries().get(0), index);
     }
 
     private void sendWhole(String topic, Verb verb, AppendRequest request, int index) {
@@ -271,13 +317,13 @@ final class AppendBatcher {
         return KeyedEntry.keyOf(TopicRecord.of(copy));
     }
 
-    /** A client that numbers its entries may ask any node; one that does not asks the leader. */
+    /** A client that names a segment for plain entries without numbers must ask the leader. */
     private AppendRequest request(
             Destination to, long sequence, List<ByteBuffer> payloads, boolean isAtomic) {
         var first = new ProducerSequence(to.producer(), sequence);
-        boolean isForwarded = isPeer || first.isNone() && to.segment() > 0;
+        boolean isForwarded = isPeer || (!to.isRecords() && first.isNone() && to.segment() > 0);
         return new AppendRequest(
-                payloads, isAtomic, isForwarded, to.segment(), first, to.topicId());
+                payloads, isAtomic, isForwarded, to.segment(), first, to.topicId(), to.isRecords());
     }
 
     private static Reply replyOf(AppendResult result, int ahead, boolean asksPlace) {
@@ -303,12 +349,16 @@ final class AppendBatcher {
         /** The index of each payload's request. */
         private int[] indexes = new int[1];
 
-        /** How many have their result; used on the event loop only. */
+        /** How many have their result; used by the listener, which gets one call at a time. */
         private int settled;
 
         Batch(Destination to, long sequence) {
             this.to = to;
             this.sequence = sequence;
+        }
+
+        boolean isFollowedBy(long next) {
+            return sequence < 0 || sequence + payloads.size() == next;
         }
 
         void add(ByteBuffer payload, int index) {
@@ -371,12 +421,18 @@ final class AppendBatcher {
             plane.append(
                     ClientRequests.storedName(to.topic()),
                     request(to, sequence, payloads, false),
-                    (count, result) -> onLoop.accept(() -> settleNext(count, result)));
+                    (count, result) -> {
+                        // A result that comes on the event loop may overtake one that is posted to
+                        // it.
+                        int from = settled;
+                        settled += count;
+                        onLoop.accept(() -> settleFrom(from, count, result));
+                    });
         }
 
-        private void settleNext(int count, AppendResult result) {
+        private void settleFrom(int from, int count, AppendResult result) {
             for (int i = 0; i < count; i++) {
-                int index = indexes[settled++];
+                int index = indexes[from + i];
                 settle.settle(
                         index, replyOf(result, i, !(requests.get(index) instanceof Command.Put)));
             }

@@ -1,6 +1,7 @@
 package io.walrus.node.storage;
 
 import io.walrus.metadata.SegmentId;
+import java.util.List;
 
 /**
  * The outcome of an append in this node's log. Each kind says whether the append may be retried and
@@ -50,4 +51,7 @@ public sealed interface AppendOutcome {
      * and the ack.
      */
     record Unknown(String why) implements AppendOutcome {}
+
+    /** Joined records were handled one by one, and each has its own outcome. */
+    record Split(List<AppendOutcome> outcomes) implements AppendOutcome {}
 }

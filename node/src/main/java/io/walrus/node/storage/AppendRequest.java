@@ -129,19 +129,35 @@ public record AppendRequest(
         return isForwarded || segment > 0;
     }
 
+    /**
+     * Whether these are records that each came in a request of their own. They stay joined only
+     * while they all have the same outcome, and are otherwise handled {@linkplain #only one by
+     * one}.
+     */
+    public boolean isJoinedRecords() {
+        return isRecords && !isAtomic && count() > 1;
+    }
+
+    /** The entry at this index, as an append of its own. */
+    public AppendRequest only(int index) {
+        return part(index, index + 1);
+    }
+
     /** The entries behind the first {@code done} ones. */
     public AppendRequest without(int done) {
-        return done == 0
-                ? this
-                : new AppendRequest(
-                        payloads.subList(done, payloads.size()),
-                        isAtomic,
-                        isForwarded,
-                        segment,
-                        first.plus(done),
-                        topicId,
-                        isRecords,
-                        needsOffset,
-                        isPatient);
+        return done == 0 ? this : part(done, count());
+    }
+
+    private AppendRequest part(int from, int to) {
+        return new AppendRequest(
+                payloads.subList(from, to),
+                isAtomic,
+                isForwarded,
+                segment,
+                first.plus(from),
+                topicId,
+                isRecords,
+                needsOffset,
+                isPatient);
     }
 }

@@ -105,7 +105,20 @@ final class ProducerTable {
 
     /** Whether an append is to be written: it has no numbers, or is its producer's next one. */
     boolean isNext(QueuedAppend append) {
-        return append.request.first().isNone() || look(append) == Look.NEXT;
+        return append.request.first().isNone()
+                || (look(append) == Look.NEXT
+                        && (!append.request.isJoinedRecords() || restFollowsFirst(append)));
+    }
+
+    /**
+     * Whether each joined record is next once the one before it is written. An earlier segment may
+     * have later numbers, and numbers from 2^31 on do not wrap like those below.
+     */
+    private boolean restFollowsFirst(QueuedAppend append) {
+        ProducerSequence sent = append.request.first();
+        ProducerHistory.Producer past = append.earlier.of(sent.producer());
+        return (past == null || past.next() <= firstOf(append).sequence())
+                && (sent.sequence() >= WRAP || sent.sequence() + append.request.count() <= WRAP);
     }
 
     synchronized Look look(QueuedAppend append) {
@@ -244,11 +257,16 @@ final class ProducerTable {
         line.runs.addLast(run);
         line.next = run.end();
         // One run more than a producer needs, because the log may still refuse the last one.
-        while (line.next - line.runs.peekFirst().sequence > SEQUENCES_MAX
+        while (isOld(line.runs.peekFirst(), line, keepsBatches)
                 && line.runs.size() > (keepsBatches ? ProducerHistory.RUNS_MIN + 1 : 1)) {
             line.forgottenEnd = line.runs.pollFirst().end();
         }
         return run;
+    }
+
+    /** A run of records may hold many requests, so it is kept until the last of them is old. */
+    private static boolean isOld(Run run, Line line, boolean isRecords) {
+        return line.next - (isRecords ? run.end() - 1 : run.sequence) > SEQUENCES_MAX;
     }
 
     /** Few long runs instead of many short ones. */

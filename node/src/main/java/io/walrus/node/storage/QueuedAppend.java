@@ -2,6 +2,7 @@ package io.walrus.node.storage;
 
 import io.walrus.node.task.Scheduler;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -45,6 +46,26 @@ final class QueuedAppend {
             bytes += payload.remaining();
         }
         return bytes;
+    }
+
+    /**
+     * One append for each entry. The writer completes them in order, and the last ends this one.
+     */
+    List<QueuedAppend> split() {
+        var outcomes = new ArrayList<AppendOutcome>(request.count());
+        Consumer<AppendOutcome> collect =
+                outcome -> {
+                    outcomes.add(outcome);
+                    if (outcomes.size() == request.count()) {
+                        whenDone.accept(new AppendOutcome.Split(outcomes));
+                    }
+                };
+        var singles = new ArrayList<QueuedAppend>(request.count());
+        for (int i = 0; i < request.count(); i++) {
+            singles.add(
+                    new QueuedAppend(request.only(i), earlier, pipeline, collect, observer, clock));
+        }
+        return singles;
     }
 
     /** The sender gets the outcome also when the observer throws. */

@@ -11,11 +11,11 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.Deque;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -60,7 +60,7 @@ final class SegmentWriter {
     private final Listeners listeners;
     private final Runnable whenOffered = this::writeOrSchedule;
 
-    private final Queue<QueuedAppend> queue = new ConcurrentLinkedQueue<>();
+    private final Deque<QueuedAppend> queue = new ConcurrentLinkedDeque<>();
     private final AtomicBoolean draining = new AtomicBoolean();
     private final AtomicLong acked = new AtomicLong();
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -238,7 +238,9 @@ final class SegmentWriter {
             QueuedAppend next = queue.poll();
             while (next != null) {
                 stopIfFullFor(next, limits);
-                if (stopped) {
+                if (mustSplit(next)) {
+                    putBack(next.split());
+                } else if (stopped) {
                     refuse(next, "the segment is closed for writing");
                 } else if (next.pipeline.isAborted() || !mayWrite()) {
                     refuse(next, "this node does not hold the lease");
@@ -280,6 +282,18 @@ final class SegmentWriter {
                         && next.request.count() > entriesLeft()
                         && written.get() > 0;
         stopIf(isFull(limits) || tooBig || isTooOld(limits));
+    }
+
+    /** Joined records have one outcome only if all are new, and the segment takes all or none. */
+    private boolean mustSplit(QueuedAppend next) {
+        return next.request.isJoinedRecords()
+                && (!producers.isNext(next) || (!stopped && next.request.count() > entriesLeft()));
+    }
+
+    private void putBack(List<QueuedAppend> appends) {
+        for (int i = appends.size() - 1; i >= 0; i--) {
+            queue.addFirst(appends.get(i));
+        }
     }
 
     private boolean isTooOld(SegmentLimits limits) {

@@ -54,10 +54,11 @@ final class WriteBatch {
     }
 
     boolean takes(QueuedAppend next) {
+        boolean mayBeCut = !next.request.isAtomic() && !next.request.isJoinedRecords();
         return size < capacity
                 && !next.pipeline.isAborted()
                 && producers.isNext(next)
-                && !(next.request.isAtomic() && size + next.request.count() > capacity)
+                && (mayBeCut || size + next.request.count() <= capacity)
                 && size + next.request.count() <= ENTRIES_MAX
                 && bytes + next.bytes <= BYTES_MAX;
     }

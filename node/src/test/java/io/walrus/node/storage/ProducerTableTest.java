@@ -33,6 +33,15 @@ class ProducerTableTest {
     }
 
     @Test
+    void joinedRecordsAreRememberedAsLongAsSingleOnes() {
+        for (int i = 0; i < 10; i++) {
+            table.stored(table.begin(mark(1_000 * i), 1_000, true), 2_000 * i);
+        }
+        assertThat(table.look(mark(10_000 - ProducerTable.SEQUENCES_MAX))).isEqualTo(KNOWN);
+        assertThat(table.look(mark(999))).isEqualTo(FORGOTTEN);
+    }
+
+    @Test
     void placesStayRightWhenRowsAreJoined() {
         for (int i = 0; i < 100; i++) {
             table.stored(table.begin(mark(i), 1), i < 50 ? i : 1_000 + i);
