@@ -69,53 +69,53 @@ final class ModuleMap {
             cli.topic               : cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol
             cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic text
 
-            node.observe            : node.cursor node.task text node.group node.storage metadata metadata.raft wal node.commit protocol node.peer node.coordinator client node.plane node.retention node.segment node.read node.wiring.data
-            node.console            : node.access node.task node.observe protocol metadata node.plane node.segment node.storage
-            node.options            : metadata text wal
+            node.tls                : text
             node.access             : protocol text
             node.task               : protocol wal.time
-            node.tls                : text
-            node.storage            : node.task wal metadata metadata.lease protocol
-            node.peer               : node.task text protocol client metadata metadata.raft.transport
-            node.wait               : node.task node.peer metadata protocol
-            node.append             : node.wait node.task node.storage node.peer metadata metadata.lease protocol node.segment node.cursor node.upgrade node.read
-            node.upgrade            : node.task node.segment metadata protocol
-            node.segment            : node.task node.storage metadata metadata.lease wal protocol
-            node.replica            : node.task node.segment node.storage node.peer metadata metadata.lease wal protocol
-            node.read               : node.segment node.storage node.peer metadata metadata.lease protocol
-            node.cursor             : node.task node.replica node.segment node.storage node.peer metadata metadata.lease protocol node.upgrade node.read
-            node.coordinator        : metadata metadata.lease node.append node.segment node.storage node.task protocol node.read
-            node.group              : node.task node.cursor node.append node.segment node.storage metadata client protocol node.coordinator node.read
-            node.retention          : node.task node.segment node.storage node.peer metadata metadata.lease protocol
+            node.demo               : client protocol
+            node.logging            : node.task
+            node.options            : metadata text wal
+            node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
+            node.storage            : metadata metadata.lease node.task protocol wal
+            node.peer               : client metadata metadata.raft.transport node.task protocol
+            node.segment            : metadata metadata.lease node.storage node.task protocol wal
+            node.upgrade            : metadata node.segment node.task protocol
+            node.wait               : metadata node.peer node.task protocol
+            node                    : metadata metadata.raft metadata.raft.classpath node.logging node.options wal
+            node.junit              : client node
+            node.read               : metadata metadata.lease node.peer node.segment node.storage protocol
+            node.replica            : metadata metadata.lease node.peer node.segment node.storage node.task protocol wal
+            node.retention          : metadata metadata.lease node.peer node.segment node.storage node.task protocol
             node.topic              : metadata node.replica node.segment node.storage node.task node.upgrade protocol
-            node.plane              : client metadata node.append node.commit node.cursor node.group node.segment node.storage node.topic protocol node.read node.task
-            node.backup             : node.task node.read node.cursor node.replica node.segment node.storage node.peer node.upgrade metadata metadata.lease protocol
+            node.append             : metadata metadata.lease node.peer node.read node.segment node.storage node.task node.upgrade node.wait protocol
+            node.cursor             : metadata node.read node.replica node.segment node.storage node.task node.upgrade protocol
+            node.backup             : metadata metadata.lease node.cursor node.peer node.read node.replica node.segment node.storage node.task node.upgrade protocol
+            node.coordinator        : metadata metadata.lease node.append node.read node.segment node.storage node.task protocol
+            node.commit             : metadata node.coordinator node.segment node.storage node.upgrade protocol
+            node.group              : client metadata node.append node.coordinator node.read node.segment node.storage node.task protocol
+            node.plane              : client metadata node.append node.commit node.group node.read node.segment node.storage node.task node.topic protocol
+            node.routing            : client metadata metadata.lease node.append node.commit node.group node.peer node.plane node.read node.segment node.storage node.task node.topic node.wait protocol
             node.maintenance        : metadata node.append node.coordinator node.cursor node.group node.peer node.plane node.replica node.retention node.routing node.segment node.storage node.task node.wait
             node.verb               : client metadata metadata.lease node.backup node.commit node.cursor node.group node.maintenance node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.upgrade node.wait protocol
             node.wiring.data        : metadata metadata.lease node.append node.commit node.coordinator node.cursor node.group node.maintenance node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.verb node.wait protocol
-            node.routing            : node.task node.group node.retention node.replica node.append node.cursor node.segment node.storage node.peer metadata metadata.lease wal protocol node.commit node.wait node.upgrade node.coordinator client node.plane node.topic node.read node.backup
-            node.protocol           : node.task node.access node.append node.storage node.observe node.peer metadata protocol client node.membership node.plane node.segment node.verb
-            node.commit             : metadata node.segment protocol node.upgrade node.coordinator node.storage node.read
-            node.kafka              : metadata node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.task text metadata.lease node.storage node.wiring.data
-            node.kafka.admin        : metadata metadata.raft node.retention node.storage node.kafka.api node.segment node.spi protocol node.protocol node.task node.kafka.group node.upgrade client node.plane node.topic node.wiring.data
-            node.kafka.api          : metadata metadata.raft metadata.lease node.spi node.storage node.task protocol node.plane node.wiring.data
-            node.kafka.data         : node.wait metadata node.append node.cursor node.kafka.api node.segment node.storage node.task protocol node.protocol node.spi client node.plane node.read node.wiring.data
-            node.kafka.group        : metadata node.commit node.kafka.api node.segment node.task protocol node.spi node.coordinator node.plane node.storage node.topic node.wiring.data
-            node.spi                : metadata metadata.raft metadata.lease node.access node.observe node.protocol node.storage node.task node.wiring.data
-            node.demo               : client cli protocol
+            node.membership         : metadata metadata.lease metadata.raft node.segment node.upgrade node.verb node.wiring.data protocol
+            node.observe            : client metadata metadata.raft node.commit node.coordinator node.group node.peer node.plane node.read node.retention node.segment node.storage node.task node.wiring.data protocol text wal
             node.doctor             : node.observe text wal
-            node.logging            : node.task
-            node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
-            node                    : metadata metadata.raft metadata.raft.classpath node.logging node.options wal
-            node.membership         : metadata metadata.lease metadata.raft protocol node.upgrade node.segment node.verb node.wiring.data
+            node.console            : metadata node.access node.observe node.plane node.segment node.storage node.task protocol
+            node.protocol           : client metadata node.access node.append node.membership node.observe node.peer node.plane node.segment node.storage node.task node.verb protocol
+            node.spi                : metadata metadata.lease metadata.raft node.access node.observe node.protocol node.storage node.task node.wiring.data
+            node.kafka.api          : metadata metadata.lease metadata.raft node.plane node.spi node.storage node.task node.wiring.data protocol
+            node.kafka.data         : client metadata node.append node.kafka.api node.plane node.read node.segment node.spi node.storage node.task node.wait node.wiring.data protocol
+            node.kafka.group        : metadata node.commit node.coordinator node.kafka.api node.plane node.segment node.spi node.storage node.task node.topic node.wait node.wiring.data protocol
+            node.kafka.admin        : client metadata metadata.raft node.kafka.api node.kafka.group node.plane node.protocol node.retention node.segment node.spi node.storage node.task node.topic node.upgrade node.wiring.data protocol
             node.security           : node node.access node.observe node.tls text
-            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.console node.directory node.group node.membership node.observe node.options node.peer node.protocol node.replica node.retention node.routing node.security node.spi node.storage node.task protocol text wal node.upgrade node.plane node.segment node.maintenance node.verb node.wiring.data
-            node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.observe node.protocol node.storage node.task node.wiring wal
+            node.kafka              : metadata metadata.lease node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.storage node.task node.wiring.data text
+            node.command            : cli metadata metadata.codec metadata.raft node node.access node.demo node.directory node.doctor node.logging node.observe node.options node.storage node.task protocol text wal wal.tool
+            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.console node.directory node.group node.maintenance node.membership node.observe node.options node.peer node.plane node.protocol node.replica node.retention node.routing node.security node.segment node.spi node.storage node.task node.upgrade node.verb node.wiring.data protocol text wal
             node.LocalCluster       : node.wiring
             node.NodeMeters         : node.observe node.wiring
-            node.command            : node node.task node.directory node.options node.logging node.access node.storage node.observe node.demo node.doctor metadata metadata.codec metadata.raft wal wal.tool cli protocol text
+            node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.observe node.protocol node.storage node.task node.wiring wal
             node.NodeMain           : cli node.command node.logging node.wiring
-            node.junit              : node client
             """;
 
     private ModuleMap() {}

@@ -4,6 +4,7 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,6 +12,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -75,6 +78,26 @@ public final class Waiters {
     /** Returns a waiter that waits for nothing yet. Its owner must cancel it in the end. */
     public Waiter add(Runnable wake) {
         return new Waiter(wake);
+    }
+
+    /**
+     * Completes when a condition holds, or after a time limit. The condition is checked at each
+     * such event of the partitions, and at each change of their metadata.
+     */
+    public CompletionStage<Void> until(
+            Event event, Collection<String> partitions, BooleanSupplier condition, long millisMax) {
+        var over = new CompletableFuture<Void>();
+        Runnable check =
+                () -> {
+                    if (condition.getAsBoolean()) {
+                        over.complete(null);
+                    }
+                };
+        Waiter waiter = add(() -> over.complete(null));
+        partitions.forEach(partition -> waiter.on(event, partition, check));
+        waiter.at(scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millisMax));
+        check.run();
+        return over.thenRun(waiter::cancel);
     }
 
     /** Runs an attempt once, when the partition may have a leader or at the next retry. */

@@ -10,6 +10,7 @@ import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.topic.NewTopic;
+import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 /** Answers FindCoordinator, and creates the offsets topic for the first group. */
 final class CoordinatorFinder {
 
+    private static final long BROKER_MILLIS_MAX = 500;
+
     private final KafkaServices services;
     private final FailureLog failedCreations =
             new FailureLog(() -> "creating " + OffsetsTopic.NAME);
@@ -44,7 +47,12 @@ final class CoordinatorFinder {
         if (data.keyType() != CoordinatorType.GROUP.id()) {
             return CompletableFuture.completedStage(answer(request, key -> refuse(data.keyType())));
         }
+        List<String> groups =
+                request.version() >= FindCoordinatorRequest.MIN_BATCHED_VERSION
+                        ? data.coordinatorKeys()
+                        : List.of(data.key());
         return createTopic()
+                .thenCompose(created -> awaitBrokers(groups).thenApply(waited -> created))
                 .thenApply(
                         created -> {
                             if (created instanceof Reply.Err err) {
@@ -60,6 +68,36 @@ final class CoordinatorFinder {
                                                     brokers,
                                                     CommittedOffsets.partitionOf(key)));
                         });
+    }
+
+    /**
+     * A coordinator is not a broker while it is drained but has not handed over, and until the next
+     * heartbeat after its drain has ended. A healthy cluster should show no error for that.
+     */
+    private CompletionStage<Void> awaitBrokers(List<String> groups) {
+        List<String> awaited = withoutBroker(groups);
+        return awaited.isEmpty()
+                ? CompletableFuture.completedStage(null)
+                : services.plane()
+                        .waiters()
+                        .until(
+                                Waiters.Event.LEADER,
+                                awaited,
+                                () -> withoutBroker(groups).isEmpty(),
+                                BROKER_MILLIS_MAX);
+    }
+
+    /** Returns the groups' partitions of the offsets topic whose leader is not a broker. */
+    private List<String> withoutBroker(List<String> groups) {
+        ClusterMetadata view = services.metadata().view();
+        List<Integer> brokers = services.brokers().all(view).stream().map(Node::id).toList();
+        return groups.stream()
+                .map(CommittedOffsets::partitionOf)
+                .distinct()
+                .flatMap(index -> CommittedOffsets.partition(view, index).stream())
+                .filter(partition -> !brokers.contains(partition.lastSegment().leaderNode()))
+                .map(TopicMetadata::name)
+                .toList();
     }
 
     /**
