@@ -27,6 +27,17 @@ public final class TopicSettings {
     public static final String SEGMENT_BYTES = "segment.bytes";
     public static final String SEGMENT_MILLIS = "segment.ms";
     public static final String SEGMENT_JITTER_MILLIS = "segment.jitter.ms";
+    public static final String COMPRESSION_TYPE = "compression.type";
+    public static final String TOMBSTONE_MILLIS = "delete.retention.ms";
+    public static final String COMPACTION_LAG_MILLIS_MIN = "min.compaction.lag.ms";
+    public static final String COMPACTION_LAG_MILLIS_MAX = "max.compaction.lag.ms";
+    public static final String DIRTY_RATIO_MIN = "min.cleanable.dirty.ratio";
+
+    /**
+     * Set to {@code true} where a topic's policy may take effect. Version 0.2.0 accepted the policy
+     * {@code compact} but promised to keep every record, so its topics lack this setting.
+     */
+    public static final String COMPACTION_ENABLED = "walrus.compaction.enabled";
 
     /** Kafka's default: a record may be dated up to an hour after its append. */
     public static final long TIMESTAMP_AFTER_MILLIS_DEFAULT = 3_600_000;
@@ -65,6 +76,16 @@ public final class TopicSettings {
     /** Returns whether the cleanup policy asks for compaction. */
     public static boolean isCompacted(Map<String, String> settings) {
         return settings.getOrDefault(CLEANUP_POLICY, "").contains("compact");
+    }
+
+    /** Returns whether records may be removed once their key has a newer one. */
+    public static boolean isCompactionEnabled(Map<String, String> settings) {
+        return isCompacted(settings) && "true".equals(settings.get(COMPACTION_ENABLED));
+    }
+
+    /** Returns whether sealed segments may be compressed. */
+    public static boolean isCompressionEnabled(Map<String, String> settings) {
+        return !"uncompressed".equals(settings.get(COMPRESSION_TYPE));
     }
 
     /** Returns whether records are dated with the time of their append. */
