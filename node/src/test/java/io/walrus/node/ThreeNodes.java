@@ -1,6 +1,5 @@
 package io.walrus.node;
 
-
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
