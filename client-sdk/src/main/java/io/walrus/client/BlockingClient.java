@@ -109,6 +109,16 @@ public final class BlockingClient {
         await(() -> client.setPartitions(topic, count));
     }
 
+    /** Creates a topic with options. See {@link WalrusClient#register(String, TopicOptions)}. */
+    public void register(String topic, TopicOptions options) {
+        await(() -> client.register(topic, options));
+    }
+
+    /** Changes how a topic is compressed and compacted. See {@link WalrusClient#configure}. */
+    public void configure(String topic, TopicOptions options) {
+        await(() -> client.configure(topic, options));
+    }
+
     /** Consumes the entry at the shared cursor. See {@link WalrusClient#get}. */
     public Optional<Buffer> get(String topic) {
         return await(() -> client.get(topic));

@@ -5,6 +5,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
@@ -97,6 +98,27 @@ public interface WalrusClient {
 
     /** Creates a topic. Also succeeds if the topic already exists. */
     Future<Void> register(String topic);
+
+    /**
+     * Creates a topic unless it exists, and then {@linkplain #configure applies} the options to it.
+     * After a failure, the topic may exist without them, and the call is safe to repeat.
+     */
+    default Future<Void> register(String topic, TopicOptions options) {
+        if (options.settings().isEmpty()) {
+            return register(topic);
+        }
+        var change = new ConfigCommand(topic, options.settings());
+        return register(topic).compose(created -> accepted(change)).mapEmpty();
+    }
+
+    /**
+     * Changes how a topic is compressed and compacted. Options that are not set stay as they are.
+     *
+     * @throws IllegalArgumentException if no option is set, or one is out of range
+     */
+    default Future<Void> configure(String topic, TopicOptions options) {
+        return accepted(new ConfigCommand(topic, options.settings())).mapEmpty();
+    }
 
     /**
      * Appends an entry, which may be empty. Its partition is chosen as for {@link #appendRecord}.

@@ -120,6 +120,12 @@ final class Arguments {
         return words.text();
     }
 
+    /** The next argument as text, with any spaces if it is the last. */
+    String text() {
+        next();
+        return words.text();
+    }
+
     boolean isForced() {
         next();
         if (!words.is("safe") && !words.is("force")) {

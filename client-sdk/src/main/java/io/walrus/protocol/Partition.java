@@ -18,8 +18,9 @@ import java.util.regex.Pattern;
  *       asked.
  *   <li>{@code WAIT <topic> 0 0}, {@code WAITANY}: Wait for any partition, or for any of those
  *       listed.
- *   <li>{@code DELETE}, {@code KEEP}, {@code REPLICAS}, {@code READS}, {@code PARTS}, {@code
- *       KREADERS}: Apply to all partitions, and fail with {@code BAD_REQUEST} for a single one.
+ *   <li>{@code DELETE}, {@code KEEP}, {@code CONFIG}, {@code REPLICAS}, {@code READS}, {@code
+ *       PARTS}, {@code KREADERS}: Apply to all partitions, and fail with {@code BAD_REQUEST} for a
+ *       single one.
  *   <li>{@code ROLL}, {@code CURSDEL}, {@code EXCESS}, {@code GROUPS}, {@code REDRIVE}, {@code
  *       GROUPDEL}: Cover all partitions, and add up any counts. After a failure, some partitions
  *       may have been reached.

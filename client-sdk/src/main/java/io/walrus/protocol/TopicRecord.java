@@ -57,6 +57,16 @@ public record TopicRecord(
         return of(utf8(value)).withKey(utf8(key));
     }
 
+    /** Returns a record with a null value, which deletes its key from a compacted topic. */
+    public static TopicRecord tombstone(Buffer key) {
+        return of(null).withKey(Objects.requireNonNull(key, "a tombstone needs a key"));
+    }
+
+    /** Returns a {@linkplain #tombstone(Buffer) tombstone} for the UTF-8 bytes of a string. */
+    public static TopicRecord tombstone(String key) {
+        return tombstone(Buffer.buffer(key));
+    }
+
     /** Returns a copy with the given key. */
     public TopicRecord withKey(@Nullable Buffer newKey) {
         return new TopicRecord(newKey, headers, timestampMillis, notBeforeMillis, value);

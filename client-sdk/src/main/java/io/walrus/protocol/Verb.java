@@ -441,6 +441,15 @@ public enum Verb {
     KREADERS(KafkaVerbs.KREADERS),
     KGROUP(KafkaVerbs.KGROUP),
     READX(RecordVerbs.READX),
+    CONFIG(
+            ConfigCommand.class,
+            Effect.REPEATABLE,
+            Group.CHANGE,
+            Access.ADMIN,
+            ReplyForm.OK,
+            "CONFIG <topic> <settings>",
+            in -> ConfigCommand.parse(in.name(), in.text()),
+            (config, out) -> out.word(config.text())),
     UPGRADE(
             Command.Upgrade.class,
             Effect.REPEATABLE,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Wire.Collected;
 import java.util.List;
+import java.util.Map;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -210,6 +211,11 @@ class RoundTripTest {
                 topic.map(RecordCommand.Offsets::new),
                 Combinators.combine(topic, offset).as(RecordCommand.Trim::new),
                 Combinators.combine(name(), small).as(RecordCommand.Partitions::new),
+                topic.map(
+                        name ->
+                                new ConfigCommand(
+                                        name,
+                                        Map.of("cleanup.policy", "compact", "segment.ms", ""))),
                 topic.map(RecordCommand.Commits::new),
                 offset.map(BackupCommand.Catalog::new),
                 topic.map(LossCommand.Missing::new),

@@ -83,6 +83,11 @@ public final class TopicSettings {
         return isCompacted(settings) && "true".equals(settings.get(COMPACTION_ENABLED));
     }
 
+    /** Returns whether the policy asks for compaction, but an operator has yet to allow it. */
+    public static boolean awaitsOptIn(Map<String, String> settings) {
+        return isCompacted(settings) && !isCompactionEnabled(settings);
+    }
+
     /** Returns whether sealed segments may be compressed. */
     public static boolean isCompressionEnabled(Map<String, String> settings) {
         return !"uncompressed".equals(settings.get(COMPRESSION_TYPE));

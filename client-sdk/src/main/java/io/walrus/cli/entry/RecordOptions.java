@@ -76,7 +76,8 @@ public final class RecordOptions {
     @Option(
             names = "--null",
             description =
-                    "Store a null value; omit DATA. With input from a file or a pipe, every empty value becomes null.")
+                    "Store a null value; omit DATA. With a record key, this is a tombstone, which deletes the key from a compacted topic."
+                            + " With input from a file or a pipe, every empty value becomes null.")
     private boolean isNull;
 
     public boolean isNull() {

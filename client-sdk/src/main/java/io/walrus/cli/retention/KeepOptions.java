@@ -105,7 +105,7 @@ public final class KeepOptions {
     }
 
     /** Whether a person must agree before entries are removed. */
-    boolean asks(WalrusCommand root) {
+    public boolean asks(WalrusCommand root) {
         return !isConfirmed && root.streams().inIsTerminal();
     }
 

@@ -20,6 +20,7 @@ import picocli.CommandLine.Spec;
             TopicListCommand.class,
             TopicCreateCommand.class,
             TopicDescribeCommand.class,
+            TopicConfigCommand.class,
             TopicPartitionsCommand.class,
             TopicDeleteCommand.class,
             TopicTrimCommand.class,

@@ -13,11 +13,13 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.retention.KeepOptions;
 import io.walrus.cli.retention.RetentionChange;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Retention;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -60,10 +62,12 @@ final class TopicCreateCommand implements Runnable {
     private Integer partitions;
 
     @Mixin private KeepOptions keep;
+    @Mixin private StorageOptions storage;
 
     @Override
     public void run() {
         boolean hasRule = keep.check(spec);
+        Map<String, String> settings = storage.settings(spec.commandLine());
         int count = partitions == null ? 1 : partitions;
         Limits.check(spec.commandLine(), "--partitions", count, 1, Partition.COUNT_MAX);
         // All names are checked before the first is sent: a typing mistake changes nothing.
@@ -96,6 +100,12 @@ final class TopicCreateCommand implements Runnable {
                     group.root().note(result);
                 }
             }
+        }
+        // After the rule, which decides whether a compacted topic also deletes.
+        for (String topic : settings.isEmpty() ? List.<String>of() : topics) {
+            var change =
+                    new ConfigCommand(WalrusCommand.topic(spec.commandLine(), topic), settings);
+            storage.apply(group.root(), connection, change, keep.asks(group.root()));
         }
         group.root().note("OK");
     }

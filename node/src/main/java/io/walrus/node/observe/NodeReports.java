@@ -11,6 +11,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
@@ -167,6 +168,11 @@ public final class NodeReports {
                 .put("segment", topic.beginning().segment())
                 .put("offset", topic.beginning().offset());
         topic.settings().forEach(state.putObject("settings")::put);
+        if (TopicSettings.isCompacted(topic.settings())) {
+            state.put(
+                    "compaction",
+                    TopicSettings.awaitsOptIn(topic.settings()) ? "awaits_opt_in" : "on");
+        }
         return state;
     }
 

@@ -52,7 +52,7 @@ public record UpgradeStatus(
                     new Level(
                             FeatureLevel.RECOVERY,
                             "0.3.0",
-                            "accepting losses, restoring single topics, and Kafka group configs"));
+                            "compression, compaction, accepting losses, restoring single topics, and Kafka group configs"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
         var supported = new TreeMap<Integer, Integer>();

@@ -13,7 +13,6 @@ import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicName;
-import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -49,7 +48,7 @@ public final class TopicAdmin {
     public Future<Boolean> create(NewTopic topic) {
         SortedMap<String, String> settings;
         try {
-            settings = TopicSettings.checked(topic.settings());
+            settings = SettingsChange.ofNewTopic(topic.settings());
             requireBetween("partitions", 1, topic.partitions(), TopicName.PARTITIONS_MAX);
             requireBetween("replicas", 0, topic.replicas(), ClusterMetadata.REPLICAS_MAX);
         } catch (IllegalArgumentException invalid) {
@@ -213,7 +212,7 @@ public final class TopicAdmin {
         }
     }
 
-    private static <T> Future<T> badRequest(IllegalArgumentException invalid) {
+    static <T> Future<T> badRequest(IllegalArgumentException invalid) {
         return Future.failedFuture(
                 new RefusedException(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage())));
     }

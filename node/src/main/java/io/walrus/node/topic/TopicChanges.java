@@ -22,7 +22,9 @@ import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -209,6 +211,39 @@ public final class TopicChanges {
         return Refusals.applied(
                 metadata.propose(new MetadataCommand.SetReads(topic.name(), topic.id(), rule)),
                 IF_UNKNOWN);
+    }
+
+    /** Applies the edits of CONFIG to the latest settings, which another node may have changed. */
+    public Future<Void> configure(TopicMetadata topic, Map<String, String> edits) {
+        if (topic.isInternal()) {
+            return Future.failedFuture(
+                    new RefusedException(
+                            ErrorCode.BAD_REQUEST,
+                            "internal topics are neither compressed nor compacted, got "
+                                    + topic.name()));
+        }
+        return Refusals.caughtUp(metadata).compose(current -> edit(topic, edits));
+    }
+
+    private Future<Void> edit(TopicMetadata asked, Map<String, String> edits) {
+        Optional<TopicMetadata> topic =
+                metadata.view().topic(asked.name()).filter(known -> known.id() == asked.id());
+        if (topic.isEmpty()) {
+            return Refusals.failed(Reply.Err.unknownTopic(asked.name()));
+        }
+        Future<Void> applied = Future.succeededFuture();
+        try {
+            for (MetadataCommand command : SettingsChange.editing(topic.get(), edits)) {
+                applied =
+                        applied.compose(
+                                before ->
+                                        Refusals.appliedNewFeature(
+                                                Upgrades.propose(metadata, command), IF_UNKNOWN));
+            }
+        } catch (IllegalArgumentException invalid) {
+            return TopicAdmin.badRequest(invalid);
+        }
+        return applied;
     }
 
     /** Sets how much of a topic is kept; without a rule, the cluster default applies. */

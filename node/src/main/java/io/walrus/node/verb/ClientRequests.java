@@ -34,7 +34,13 @@ public final class ClientRequests {
     /** These apply to all partitions, so they cannot address a single one. */
     private static final Set<Verb> TOPIC_WIDE =
             EnumSet.of(
-                    Verb.DELETE, Verb.KEEP, Verb.REPLICAS, Verb.READS, Verb.PARTS, Verb.KREADERS);
+                    Verb.DELETE,
+                    Verb.KEEP,
+                    Verb.REPLICAS,
+                    Verb.READS,
+                    Verb.PARTS,
+                    Verb.KREADERS,
+                    Verb.CONFIG);
 
     private final Router router;
     private final MetadataService metadata;

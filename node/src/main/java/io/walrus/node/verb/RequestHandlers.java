@@ -30,6 +30,7 @@ import io.walrus.node.wait.Waiters;
 import io.walrus.node.wait.Watches;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.KafkaCommand;
@@ -156,6 +157,7 @@ public final class RequestHandlers {
         on(RecordCommand.Partitions.class, (topic, it, request) -> setPartitions(it, request));
         on(Command.Roll.class, topics::roll);
         on(Command.Reads.class, topics::setReads);
+        on(ConfigCommand.class, topics::configure);
         on(Command.Delete.class, topics::delete);
         on(Command.Replicas.class, topics::setReplicas);
 

@@ -12,6 +12,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.topic.TopicChanges;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.TreeMap;
@@ -66,6 +67,10 @@ final class TopicHandlers {
     void setReads(TopicMetadata topic, Command.Reads reads, RoutedRequest request) {
         forwarder.complete(
                 request, ReplyCodecs.DONE, changes.setReads(topic, ReadRule.of(reads.rule())));
+    }
+
+    void configure(TopicMetadata topic, ConfigCommand config, RoutedRequest request) {
+        forwarder.complete(request, ReplyCodecs.DONE, changes.configure(topic, config.settings()));
     }
 
     void setReplicas(TopicMetadata topic, Command.Replicas set, RoutedRequest request) {

@@ -15,6 +15,7 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.spi.KafkaOptions;
+import io.walrus.node.topic.SettingsChange;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -24,9 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.config.ConfigDef;
@@ -167,6 +166,7 @@ final class ConfigApis {
                                         TopicConfigs.configOf(options.connections().idleMillis())),
                                 fixed("default.replication.factor", INT, replicas),
                                 fixed("delete.topic.enable", BOOLEAN, true),
+                                fixed("log.cleaner.enable", BOOLEAN, true),
                                 fixed("log.cleanup.policy", LIST, "delete"),
                                 fixed(
                                         "log.message.timestamp.after.max.ms",
@@ -324,7 +324,6 @@ final class ConfigApis {
         }
     }
 
-    /** The rule changes first, so that a topic never looks compacted while it can lose records. */
     private List<MetadataCommand> commandsFor(
             ClusterCalls calls, ClusterMetadata view, Change change) {
         if (change.type() != ConfigResource.Type.TOPIC.id()) {
@@ -340,22 +339,11 @@ final class ConfigApis {
             apply(edit, edited);
         }
         SortedMap<String, String> set = configs.checked(edited);
-        List<MetadataCommand> commands = new ArrayList<>();
-        if (change.replacesAll() || !Collections.disjoint(names, TopicConfigs.OF_RETENTION)) {
-            Optional<RetentionRule> rule =
-                    TopicConfigs.ruleFor(set, topic.retention(), view.retention());
-            if (!rule.equals(topic.retention())) {
-                commands.add(new MetadataCommand.SetRetention(topic.name(), topic.id(), rule));
-            }
-        }
-        SortedSet<String> removed = new TreeSet<>(topic.settings().keySet());
-        removed.removeAll(set.keySet());
-        set.entrySet().removeAll(topic.settings().entrySet());
-        if (!set.isEmpty() || !removed.isEmpty()) {
-            commands.add(
-                    new PartitionCommand.ChangeSettings(topic.name(), topic.id(), set, removed));
-        }
-        return commands;
+        Optional<RetentionRule> rule =
+                change.replacesAll() || !Collections.disjoint(names, TopicConfigs.OF_RETENTION)
+                        ? TopicConfigs.ruleFor(set, topic.retention(), view.retention())
+                        : topic.retention();
+        return TopicConfigs.valid(() -> SettingsChange.replacing(topic, set, rule));
     }
 
     private void apply(Edit edit, Map<String, String> edited) {

@@ -10,6 +10,7 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.topic.NewTopic;
+import io.walrus.node.topic.SettingsChange;
 import io.walrus.protocol.Partition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -111,6 +112,7 @@ final class TopicApis {
                         ? assignment.partitions().get(0).size()
                         : replicasOf(view, topic.replicationFactor());
         Map<String, String> settings = configs.checked(settingsOf(topic));
+        var unused = TopicConfigs.valid(() -> SettingsChange.ofNewTopic(settings));
         var retention = TopicConfigs.ruleFor(settings, Optional.empty(), view.retention());
         int actualReplicas = Math.min(view.replicasOf(replicas), view.nodes().size());
         result.setNumPartitions(partitions).setReplicationFactor((short) actualReplicas);

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ValidList;
 import org.apache.kafka.common.config.ConfigDef.ValidString;
@@ -45,9 +46,13 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code retention.ms}, {@code retention.bytes}: They set the topic's retention rule, and
  *       show the rule if it was set in another way. The default is the cluster's rule, which
  *       initially keeps everything; Kafka's default is seven days.
- *   <li>{@code cleanup.policy}: With {@code compact} alone, the topic keeps every record, even if
- *       the cluster has a retention rule. With {@code compact,delete}, the retention limits apply.
- *       In both cases, a record without a key is refused, but nothing is compacted.
+ *   <li>{@code cleanup.policy}: With {@code compact} alone, the topic keeps the latest record of
+ *       each key, even if the cluster has a retention rule. With {@code compact,delete}, the
+ *       retention limits apply too. In both cases, a record without a key is refused. Clients
+ *       neither see nor set {@link TopicSettings#COMPACTION_ENABLED}, so MirrorMaker does not copy
+ *       it.
+ *   <li>{@code compression.type}: With {@code uncompressed}, sealed segments are left as they are.
+ *       With any other value, they are compressed with zstd.
  *   <li>{@code max.message.bytes}: A batch that is larger as it is sent, after compression, is
  *       refused. The default is {@code frameBytesMax} plus 12 bytes, which is Kafka's 1,048,588.
  *       Unless the config is set, a larger batch is accepted too if none of its records exceeds the
@@ -81,8 +86,8 @@ final class TopicConfigs {
 
     private static final System.Logger LOG = System.getLogger(TopicConfigs.class.getName());
 
-    private static final String NO_COMPACTION = "Walrus does not compact";
-    private static final String NO_COMPRESSION = "Walrus stores records uncompressed";
+    private static final String OWN_CODEC =
+            "Walrus compresses sealed segments with zstd, at its own level";
     private static final String NO_TIERS = "Walrus has no tiered storage";
     private static final String OWN_FILES = "Walrus manages its files itself";
     private static final String OWN_SYNCS = "the node's --fsync decides when records are synced";
@@ -107,6 +112,7 @@ final class TopicConfigs {
      */
     TopicConfigs(KafkaOptions options, int recordBytesMax) {
         addRetentionAndSegments(options);
+        addCompressionAndCompaction();
         addRulesForProducers(options, recordBytesMax);
         addIgnored();
     }
@@ -117,10 +123,7 @@ final class TopicConfigs {
                 LIST,
                 "delete",
                 ValidList.in("compact", "delete"),
-                "Without 'delete', the topic keeps every record. With 'compact', a record needs a key, but Walrus does not compact.");
-        shortfalls.put(
-                CLEANUP_POLICY,
-                new Shortfall(policy -> items(policy).contains("compact"), NO_COMPACTION));
+                "With 'delete', the retention limits apply. With 'compact', a record needs a key, and only the latest record of each key is kept.");
         applied(
                 RETENTION_MS,
                 LONG,
@@ -155,6 +158,42 @@ final class TopicConfigs {
                 0,
                 atLeast(0),
                 "The most that is subtracted from segment.ms, so that partitions roll over at different times.");
+    }
+
+    private void addCompressionAndCompaction() {
+        applied(
+                TopicSettings.COMPRESSION_TYPE,
+                STRING,
+                "producer",
+                ValidString.in("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"),
+                "With 'uncompressed', sealed segments are left as they are. Otherwise, they are compressed with zstd. Consumers receive records uncompressed.");
+        shortfalls.put(
+                TopicSettings.COMPRESSION_TYPE,
+                new Shortfall(Set.of("gzip", "snappy", "lz4")::contains, OWN_CODEC));
+        applied(
+                TopicSettings.TOMBSTONE_MILLIS,
+                LONG,
+                DAY_MILLIS,
+                atLeast(0),
+                "How long a tombstone stays after it was first compacted.");
+        applied(
+                TopicSettings.COMPACTION_LAG_MILLIS_MIN,
+                LONG,
+                0,
+                atLeast(0),
+                "How long a record is safe from compaction.");
+        applied(
+                TopicSettings.COMPACTION_LAG_MILLIS_MAX,
+                LONG,
+                Long.MAX_VALUE,
+                atLeast(1),
+                "The age at which a record makes compaction start, even in the open segment.");
+        applied(
+                TopicSettings.DIRTY_RATIO_MIN,
+                DOUBLE,
+                0.5,
+                between(0, 1),
+                "The share of a partition that must be uncompacted for compaction to start.");
     }
 
     private void addRulesForProducers(KafkaOptions options, int recordBytesMax) {
@@ -201,19 +240,9 @@ final class TopicConfigs {
     }
 
     private void addIgnored() {
-        ignored(
-                "compression.type",
-                STRING,
-                "producer",
-                ValidString.in("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"),
-                NO_COMPRESSION);
-        shortfalls.put(
-                "compression.type",
-                new Shortfall(type -> !type.equals("uncompressed"), NO_COMPRESSION));
-        ignored("compression.gzip.level", INT, -1, between(-1, 9), NO_COMPRESSION);
-        ignored("compression.lz4.level", INT, 9, between(1, 17), NO_COMPRESSION);
-        ignored("compression.zstd.level", INT, 3, between(-131_072, 22), NO_COMPRESSION);
-        ignored("delete.retention.ms", LONG, DAY_MILLIS, atLeast(0), NO_COMPACTION);
+        ignored("compression.gzip.level", INT, -1, between(-1, 9), OWN_CODEC);
+        ignored("compression.lz4.level", INT, 9, between(1, 17), OWN_CODEC);
+        ignored("compression.zstd.level", INT, 3, between(-131_072, 22), OWN_CODEC);
         ignored("file.delete.delay.ms", LONG, 60_000, atLeast(0), OWN_FILES);
         ignored("flush.messages", LONG, Long.MAX_VALUE, atLeast(1), OWN_SYNCS);
         ignored("flush.ms", LONG, Long.MAX_VALUE, atLeast(0), OWN_SYNCS);
@@ -222,9 +251,6 @@ final class TopicConfigs {
         ignored("leader.replication.throttled.replicas", LIST, "", ANY, OWN_RATE);
         ignored("local.retention.bytes", LONG, -2, atLeast(-2), NO_TIERS);
         ignored("local.retention.ms", LONG, -2, atLeast(-2), NO_TIERS);
-        ignored("max.compaction.lag.ms", LONG, Long.MAX_VALUE, atLeast(1), NO_COMPACTION);
-        ignored("min.cleanable.dirty.ratio", DOUBLE, 0.5, between(0, 1), NO_COMPACTION);
-        ignored("min.compaction.lag.ms", LONG, 0, atLeast(0), NO_COMPACTION);
         ignored("preallocate", BOOLEAN, false, ANY, OWN_FILES);
         ignored("remote.log.copy.disable", BOOLEAN, false, ANY, NO_TIERS);
         ignored("remote.log.delete.on.disable", BOOLEAN, false, ANY, NO_TIERS);
@@ -324,16 +350,23 @@ final class TopicConfigs {
 
     /** Validates the configs of a topic, and returns them in the form in which they are stored. */
     SortedMap<String, String> checked(Map<String, String> configs) {
+        SortedMap<String, String> checked =
+                new TreeMap<>(valid(() -> TopicSettings.checked(configs)));
+        checked.replaceAll((name, text) -> valid(() -> normalized(name, text)));
+        return checked;
+    }
+
+    private String normalized(String name, String text) {
+        Row row = rowOf(name);
+        Object value = ConfigDef.parseType(name, text, row.type());
+        row.validator().ensureValid(name, value);
+        return ConfigDef.convertToString(value, row.type());
+    }
+
+    /** Returns the result of a check, or throws Kafka's exception for an invalid config. */
+    static <T> T valid(Supplier<T> check) {
         try {
-            SortedMap<String, String> checked = new TreeMap<>(TopicSettings.checked(configs));
-            checked.replaceAll(
-                    (name, text) -> {
-                        Row row = rowOf(name);
-                        Object value = ConfigDef.parseType(name, text, row.type());
-                        row.validator().ensureValid(name, value);
-                        return ConfigDef.convertToString(value, row.type());
-                    });
-            return checked;
+            return check.get();
         } catch (ConfigException | IllegalArgumentException invalid) {
             throw new InvalidConfigurationException(invalid.getMessage(), invalid);
         }
@@ -417,6 +450,7 @@ final class TopicConfigs {
     /** Returns the configs that are set on a topic, with the limits that are really in force. */
     static SortedMap<String, String> setOn(TopicMetadata topic) {
         SortedMap<String, String> configs = new TreeMap<>(topic.settings());
+        configs.remove(TopicSettings.COMPACTION_ENABLED);
         Optional<RetentionRule> rule = topic.retention();
         if (!deletes(configs) && rule.equals(Optional.of(RetentionRule.EVERYTHING))) {
             return configs;

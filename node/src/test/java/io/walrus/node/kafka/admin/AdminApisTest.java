@@ -4,6 +4,7 @@ import static io.walrus.node.kafka.KafkaCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.walrus.client.TopicOptions;
 import io.walrus.node.kafka.KafkaCluster;
 import io.walrus.protocol.Retention;
 import java.nio.file.Files;
@@ -299,6 +300,37 @@ class AdminApisTest {
         } finally {
             await(CLUSTER.walrus().setClusterRetention(Retention.EVERYTHING));
         }
+    }
+
+    @Test
+    void compactionIsTheSameThroughBothProtocols() throws Exception {
+        create("latest", Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "9")).get();
+        await(CLUSTER.walrus().configure("latest", new TopicOptions().setCompressed(false)));
+        alter("latest", edit(OpType.SET, "delete.retention.ms", "5")).get();
+
+        assertThat(configOf("latest").entries())
+                .filteredOn(entry -> !entry.isDefault())
+                .extracting(entry -> entry.name() + "=" + entry.value())
+                .containsExactlyInAnyOrder(
+                        "cleanup.policy=compact",
+                        "compression.type=uncompressed",
+                        "delete.retention.ms=5",
+                        "min.compaction.lag.ms=9");
+        assertThat(await(CLUSTER.walrus().state("latest")).getString("compaction")).isEqualTo("on");
+        for (AlterConfigOp invalid :
+                List.of(
+                        edit(OpType.SET, "max.compaction.lag.ms", "8"),
+                        edit(OpType.SET, "walrus.compaction.enabled", "true"))) {
+            assertFails(alter("latest", invalid), InvalidConfigurationException.class);
+        }
+        assertFails(
+                create(
+                        "conflict",
+                        Map.of("min.compaction.lag.ms", "2", "max.compaction.lag.ms", "1")),
+                InvalidConfigurationException.class);
+
+        await(CLUSTER.walrus().register("native", new TopicOptions().setCompacted(true)));
+        assertThat(configOf("native").get("cleanup.policy").value()).isEqualTo("compact");
     }
 
     @Test

@@ -1,0 +1,203 @@
+package io.walrus.cli.topic;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.Confirmation;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.client.TopicOptions;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.text.TimeSpan;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** The options that say how a topic is compressed and compacted. */
+final class StorageOptions {
+
+    /** The feature level at which nodes compress and compact. */
+    private static final int LEVEL = 9;
+
+    @Option(
+            names = "--compact",
+            description =
+                    "Keep only the latest record of each key. The cluster's retention rule no longer applies, but the topic's own rule does.")
+    private boolean compacts;
+
+    @Option(names = "--no-compact", description = "Stop compacting.")
+    private boolean stopsCompacting;
+
+    @Option(
+            names = "--min-compaction-lag",
+            paramLabel = "TIME",
+            converter = MillisConverter.class,
+            description = "Keep every record for at least this long, such as 1h. Default: 0s.")
+    private @Nullable Long lagMillisMin;
+
+    @Option(
+            names = "--max-compaction-lag",
+            paramLabel = "TIME",
+            converter = MillisConverter.class,
+            description =
+                    "Compact once a record is this old, even in the open segment. Default: unlimited.")
+    private @Nullable Long lagMillisMax;
+
+    @Option(
+            names = "--tombstone-retention",
+            paramLabel = "TIME",
+            converter = MillisConverter.class,
+            description =
+                    "Keep a tombstone for this long after it was first compacted. Default: 1d.")
+    private @Nullable Long tombstoneMillis;
+
+    @Option(
+            names = "--min-dirty-ratio",
+            paramLabel = "RATIO",
+            description =
+                    "Compact once this share of a partition is uncompacted, from 0 to 1. Default: 0.5.")
+    private @Nullable Double dirtyRatioMin;
+
+    @Option(
+            names = "--segment-age",
+            paramLabel = "TIME",
+            converter = MillisConverter.class,
+            description =
+                    "Seal a segment at this age. Only sealed ones are compressed and compacted.")
+    private @Nullable Long segmentMillis;
+
+    @Option(names = "--compress", description = "Compress sealed segments. This is the default.")
+    private boolean compresses;
+
+    @Option(names = "--no-compress", description = "Leave sealed segments uncompressed.")
+    private boolean stopsCompressing;
+
+    /** Checks the options, and returns the settings that they stand for. */
+    Map<String, String> settings(CommandLine command) {
+        require(command, !(compacts && stopsCompacting), "use either --compact or --no-compact");
+        require(
+                command,
+                !(compresses && stopsCompressing),
+                "use either --compress or --no-compress");
+        var options = new TopicOptions();
+        if (compacts || stopsCompacting) {
+            options.setCompacted(compacts);
+        }
+        if (compresses || stopsCompressing) {
+            options.setCompressed(compresses);
+        }
+        if (lagMillisMin != null) {
+            options.setCompactionLagMillisMin(lagMillisMin);
+        }
+        if (lagMillisMax != null) {
+            require(command, lagMillisMax > 0, "--max-compaction-lag must be at least 1ms");
+            require(
+                    command,
+                    lagMillisMin == null || lagMillisMin <= lagMillisMax,
+                    "--min-compaction-lag must not exceed --max-compaction-lag");
+            options.setCompactionLagMillisMax(lagMillisMax);
+        }
+        if (tombstoneMillis != null) {
+            options.setTombstoneRetentionMillis(tombstoneMillis);
+        }
+        if (dirtyRatioMin != null) {
+            require(
+                    command,
+                    dirtyRatioMin >= 0 && dirtyRatioMin <= 1,
+                    "--min-dirty-ratio must be from 0 to 1, got " + dirtyRatioMin);
+            options.setDirtyRatioMin(dirtyRatioMin);
+        }
+        if (segmentMillis != null) {
+            require(command, segmentMillis > 0, "--segment-age must be at least 1ms");
+            options.setSegmentMillis(segmentMillis);
+        }
+        return options.settings();
+    }
+
+    private static void require(CommandLine command, boolean isValid, String message) {
+        if (!isValid) {
+            throw new ParameterException(command, message);
+        }
+    }
+
+    /**
+     * Changes a topic, and warns about options that have no effect yet.
+     *
+     * @param asks whether the user must agree before existing records are compacted
+     */
+    void apply(
+            WalrusCommand root, ServerConnection connection, ConfigCommand change, boolean asks) {
+        String topic = change.topic();
+        TopicPartitions partitions = TopicPartitions.of(connection, topic);
+        boolean wasCompacted = isCompacted(partitions.state());
+        if (compacts && !wasCompacted && asks) {
+            confirm(root, connection, partitions);
+        }
+        connection.call(change);
+        boolean isTuned =
+                lagMillisMin != null
+                        || lagMillisMax != null
+                        || tombstoneMillis != null
+                        || dirtyRatioMin != null;
+        if (isTuned && !compacts && !wasCompacted) {
+            root.note(
+                    "warning: %s is not compacted, so these options have no effect until you run 'walrus topic config %s --compact'"
+                            .formatted(topic, topic));
+        }
+        if (compacts || compresses) {
+            upgradeWarning(connection).ifPresent(root::note);
+        }
+    }
+
+    private static void confirm(
+            WalrusCommand root, ServerConnection connection, TopicPartitions partitions) {
+        Map<String, JsonObject> states = partitions.states(connection);
+        TopicStates.addOpenEntries(connection, states);
+        if (!TopicStates.entries(states.values()).equals("0")
+                && !Confirmation.isGiven(
+                        root.streams(),
+                        "This permanently removes all but the latest record of each key from %s."
+                                .formatted(partitions.name()))) {
+            throw new CliFailure(ExitCode.REFUSED, "compaction was not turned on");
+        }
+    }
+
+    static boolean isCompacted(JsonObject state) {
+        return state.getString("compaction", "off").equals("on");
+    }
+
+    static Optional<String> upgradeWarning(ServerConnection connection) {
+        JsonObject node =
+                ServerConnection.json((Reply.Json) connection.call(new Command.Metrics()));
+        return node.getInteger("feature_level", 0) >= LEVEL
+                ? Optional.empty()
+                : Optional.of(
+                        "warning: nothing is compressed or compacted until you run 'walrus cluster upgrade'");
+    }
+
+    /** Requires a unit, because Kafka's users would mean milliseconds and others seconds. */
+    static final class MillisConverter implements CommandLine.ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            if (text.equals("unlimited")) {
+                return Long.MAX_VALUE;
+            }
+            return TimeSpan.parse(text.equals("0") ? "0s" : text)
+                    .map(Duration::toMillis)
+                    .orElseThrow(
+                            () ->
+                                    new CommandLine.TypeConversionException(
+                                            "expected a duration with a unit, such as 500ms, 10s or 7d, or 'unlimited', got '"
+                                                    + text
+                                                    + "'"));
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.walrus.cli.topic;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.output.TextTable;
+import io.walrus.protocol.ConfigCommand;
+import io.walrus.text.TimeSpan;
+import java.time.Duration;
+import java.util.Map;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus topic config TOPIC}. */
+@CommandLine.Command(
+        name = "config",
+        description = {
+            "Show or set how a topic is compressed and compacted.",
+            "Records that compaction removes cannot be recovered."
+        },
+        mixinStandardHelpOptions = true)
+// Picocli sets the fields.
+@SuppressWarnings("NullAway.Init")
+final class TopicConfigCommand implements Runnable {
+
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private StorageOptions storage;
+
+    @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
+    private String topic;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation before compacting.")
+    private boolean isConfirmed;
+
+    @Override
+    public void run() {
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        String name = WalrusCommand.topic(spec.commandLine(), topic);
+        Map<String, String> settings = storage.settings(spec.commandLine());
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        if (settings.isEmpty()) {
+            show(root, connection, name);
+        } else {
+            boolean asks = !isConfirmed && root.streams().inIsTerminal();
+            storage.apply(root, connection, new ConfigCommand(name, settings), asks);
+            root.note("OK");
+        }
+    }
+
+    private static void show(WalrusCommand root, ServerConnection connection, String name) {
+        JsonObject state = TopicPartitions.of(connection, name).state();
+        JsonObject set = state.getJsonObject("settings", new JsonObject());
+        boolean isCompressed =
+                !"uncompressed".equals(set.getString(ConfigCommand.COMPRESSION_TYPE));
+        TextTable table = new TextTable().words("OPTION").words("VALUE");
+        table.row("compress", isCompressed ? "on" : "off");
+        table.row("segment-age", time(set, ConfigCommand.SEGMENT_MILLIS, "default"));
+        table.row("compact", StorageOptions.isCompacted(state) ? "on" : "off");
+        table.row("min-compaction-lag", time(set, ConfigCommand.COMPACTION_LAG_MILLIS_MIN, "0s"));
+        table.row(
+                "max-compaction-lag",
+                time(set, ConfigCommand.COMPACTION_LAG_MILLIS_MAX, "unlimited"));
+        table.row("tombstone-retention", time(set, ConfigCommand.TOMBSTONE_MILLIS, "1d"));
+        table.row("min-dirty-ratio", set.getString(ConfigCommand.DIRTY_RATIO_MIN, "0.5"));
+        root.writeLine(table.text());
+        if ("awaits_opt_in".equals(state.getString("compaction"))) {
+            root.note(
+                    "%s got cleanup.policy=compact from a release that kept every record. To compact it, run 'walrus topic config %s --compact'."
+                            .formatted(name, name));
+        }
+        StorageOptions.upgradeWarning(connection).ifPresent(root::note);
+    }
+
+    private static String time(JsonObject settings, String name, String byDefault) {
+        String text = settings.getString(name);
+        if (text == null) {
+            return byDefault;
+        }
+        long millis = Long.parseLong(text);
+        return millis == Long.MAX_VALUE ? "unlimited" : TimeSpan.text(Duration.ofMillis(millis));
+    }
+}

@@ -1,0 +1,94 @@
+package io.walrus.client;
+
+import io.walrus.protocol.ConfigCommand;
+import java.math.BigDecimal;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * How a topic is compressed and compacted, for {@link WalrusClient#register(String, TopicOptions)}
+ * and {@link WalrusClient#configure}. Whatever is not set here stays as it is on the topic. Kafka's
+ * clients see each option as a topic config.
+ */
+public final class TopicOptions {
+
+    private final Map<String, String> settings = new TreeMap<>();
+
+    /** Creates options that change nothing. */
+    public TopicOptions() {}
+
+    /**
+     * Sets whether the topic keeps only the latest record of each key ({@code cleanup.policy}). The
+     * records that compaction removes cannot be recovered. Entries without a key are kept.
+     *
+     * <p>A retention rule of the topic's own continues to apply, but the cluster's rule does not.
+     * By default, a topic is not compacted.
+     */
+    public TopicOptions setCompacted(boolean isCompacted) {
+        return set(ConfigCommand.CLEANUP_POLICY, isCompacted ? "compact" : "delete");
+    }
+
+    /**
+     * Sets how long a record is safe from compaction ({@code min.compaction.lag.ms}). The default
+     * is 0.
+     */
+    public TopicOptions setCompactionLagMillisMin(long millis) {
+        return set(ConfigCommand.COMPACTION_LAG_MILLIS_MIN, Long.toString(millis));
+    }
+
+    /**
+     * Sets the age at which a record makes compaction start, even in the open segment ({@code
+     * max.compaction.lag.ms}). By default, there is no such limit.
+     */
+    public TopicOptions setCompactionLagMillisMax(long millis) {
+        return set(ConfigCommand.COMPACTION_LAG_MILLIS_MAX, Long.toString(millis));
+    }
+
+    /**
+     * Sets how long a tombstone stays after it was first compacted ({@code delete.retention.ms}). A
+     * reader that takes longer to reach the end can miss a deletion. The default is one day.
+     */
+    public TopicOptions setTombstoneRetentionMillis(long millis) {
+        return set(ConfigCommand.TOMBSTONE_MILLIS, Long.toString(millis));
+    }
+
+    /**
+     * Sets the share of a partition, from 0 to 1, that must be uncompacted for compaction to start
+     * ({@code min.cleanable.dirty.ratio}). The default is 0.5.
+     */
+    public TopicOptions setDirtyRatioMin(double ratio) {
+        return set(
+                ConfigCommand.DIRTY_RATIO_MIN,
+                Double.isFinite(ratio)
+                        ? BigDecimal.valueOf(ratio).toPlainString()
+                        : Double.toString(ratio));
+    }
+
+    /** Sets the age at which a segment is sealed ({@code segment.ms}). */
+    public TopicOptions setSegmentMillis(long millis) {
+        return set(ConfigCommand.SEGMENT_MILLIS, Long.toString(millis));
+    }
+
+    /**
+     * Sets whether sealed segments are compressed ({@code compression.type}), as they are by
+     * default. Segments that are already compressed stay so.
+     */
+    public TopicOptions setCompressed(boolean isCompressed) {
+        return set(ConfigCommand.COMPRESSION_TYPE, isCompressed ? "" : "uncompressed");
+    }
+
+    /** Returns the options that are set, as {@link ConfigCommand} takes them. */
+    public Map<String, String> settings() {
+        return Map.copyOf(settings);
+    }
+
+    private TopicOptions set(String name, String value) {
+        settings.put(name, value);
+        return this;
+    }
+
+    @Override
+    public String toString() {
+        return settings.toString();
+    }
+}

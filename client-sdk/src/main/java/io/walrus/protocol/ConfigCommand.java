@@ -1,0 +1,110 @@
+package io.walrus.protocol;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * CONFIG, which changes how all partitions of a topic are compressed and compacted. The settings
+ * are Kafka's topic configs of the same names, and those that the request omits stay as they are.
+ *
+ * <p>The policy {@code compact} turns compaction on, even for a topic that was given that policy by
+ * a release which kept every record. A retention rule of the topic's own continues to apply, and
+ * the policy then becomes {@code compact,delete}. The cluster's rule no longer applies.
+ *
+ * @param settings at least one name and its value; an empty value restores the default
+ */
+public record ConfigCommand(String topic, Map<String, String> settings)
+        implements Command.OnRecords {
+
+    public static final String CLEANUP_POLICY = "cleanup.policy";
+    public static final String COMPRESSION_TYPE = "compression.type";
+    public static final String TOMBSTONE_MILLIS = "delete.retention.ms";
+    public static final String COMPACTION_LAG_MILLIS_MIN = "min.compaction.lag.ms";
+    public static final String COMPACTION_LAG_MILLIS_MAX = "max.compaction.lag.ms";
+    public static final String DIRTY_RATIO_MIN = "min.cleanable.dirty.ratio";
+    public static final String SEGMENT_MILLIS = "segment.ms";
+
+    private static final int SHOWN_LENGTH_MAX = 64;
+
+    private record Rule(String expected, Predicate<String> accepts) {}
+
+    private static final Map<String, Rule> RULES =
+            Map.of(
+                    CLEANUP_POLICY, oneOf("compact", "delete"),
+                    COMPRESSION_TYPE, oneOf("zstd", "uncompressed"),
+                    TOMBSTONE_MILLIS, millis(0),
+                    COMPACTION_LAG_MILLIS_MIN, millis(0),
+                    COMPACTION_LAG_MILLIS_MAX, millis(1),
+                    SEGMENT_MILLIS, millis(1),
+                    DIRTY_RATIO_MIN,
+                            new Rule(
+                                    "a number from 0 to 1",
+                                    text -> text.matches("0(\\.\\d{1,30})?|1(\\.0{1,30})?")));
+
+    public ConfigCommand {
+        TopicName.check(topic);
+        if (settings.isEmpty()) {
+            throw new IllegalArgumentException("expected at least one setting, got none");
+        }
+        settings = Collections.unmodifiableMap(new TreeMap<>(settings));
+        settings.forEach(ConfigCommand::check);
+    }
+
+    /** Reads settings that are separated by spaces, each as {@code name=value}. */
+    static ConfigCommand parse(String topic, String text) {
+        var settings = new TreeMap<String, String>();
+        for (String setting : text.split(" ", RULES.size() + 1)) {
+            String[] pair = setting.split("=", 2);
+            if (pair.length < 2 || settings.put(pair[0], pair[1]) != null) {
+                throw new IllegalArgumentException(
+                        "expected each setting once, as name=value, got " + shown(setting));
+            }
+        }
+        return new ConfigCommand(topic, settings);
+    }
+
+    String text() {
+        return settings.entrySet().stream()
+                .map(setting -> setting.getKey() + "=" + setting.getValue())
+                .collect(Collectors.joining(" "));
+    }
+
+    private static void check(String name, String value) {
+        Rule rule = RULES.get(name);
+        if (rule == null) {
+            throw new IllegalArgumentException(
+                    "expected one of the settings %s, got %s"
+                            .formatted(new TreeSet<>(RULES.keySet()), shown(name)));
+        }
+        if (!value.isEmpty() && !rule.accepts().test(value)) {
+            throw new IllegalArgumentException(
+                    "%s must be %s, got %s".formatted(name, rule.expected(), shown(value)));
+        }
+    }
+
+    private static Rule oneOf(String... values) {
+        return new Rule(String.join(" or ", values), List.of(values)::contains);
+    }
+
+    private static Rule millis(long min) {
+        return new Rule(
+                "a number of milliseconds, at least " + min,
+                text -> {
+                    try {
+                        return text.matches("0|[1-9]\\d*") && Long.parseLong(text) >= min;
+                    } catch (NumberFormatException tooLarge) {
+                        return false;
+                    }
+                });
+    }
+
+    private static String shown(String text) {
+        String start = text.substring(0, Math.min(text.length(), SHOWN_LENGTH_MAX));
+        return "'" + start.replaceAll("[^ -~]", "?") + "'";
+    }
+}
