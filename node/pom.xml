@@ -131,6 +131,12 @@
       <artifactId>logback-classic</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- Compresses sealed segments. An embedded node without it uses the JDK's Deflater. -->
+    <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!--
       The Kafka listener. Applications get these classes relocated, in the artifact with the classifier "kafka". The
       exclusions are the parts of a broker that the group coordinator does not need here.

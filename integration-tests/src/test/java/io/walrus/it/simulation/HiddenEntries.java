@@ -4,7 +4,6 @@ import io.walrus.node.storage.SegmentLog;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
-import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -25,8 +24,8 @@ final class HiddenEntries implements SegmentLog {
 
     private final SegmentLog log;
 
-    HiddenEntries(Wal wal) {
-        this.log = SegmentLog.of(wal);
+    HiddenEntries(SegmentLog log) {
+        this.log = log;
     }
 
     @Override

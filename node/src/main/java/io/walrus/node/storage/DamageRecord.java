@@ -30,7 +30,7 @@ final class DamageRecord {
     DamageRecord(Wal wal) {
         this.wal = wal;
         for (RecoveryReport.Damage damage : wal.recovery().damages()) {
-            SegmentStreams.segmentOf(damage.topic())
+            SegmentStreams.writtenIn(damage.topic())
                     .ifPresent(segment -> add(segment, damage.offset()));
         }
         for (String stream : wal.topics()) {
@@ -64,10 +64,15 @@ final class DamageRecord {
         return List.copyOf(offsets.keySet());
     }
 
-    /** Durably marks a copy as incomplete; call it before its stream is deleted. */
+    /**
+     * Durably marks a copy as incomplete; call it before its stream is deleted. A compacted segment
+     * needs no mark, because no recovery counts its entries.
+     */
     void beginReplacing(StoredSegment segment) {
-        wal.create(SegmentStreams.markerOf(segment));
-        wal.sync();
+        if (segment.generation() == 0) {
+            wal.create(SegmentStreams.markerOf(segment));
+            wal.sync();
+        }
     }
 
     /** The damaged stream is gone, so all that is copied from now on can be read. */
@@ -83,10 +88,21 @@ final class DamageRecord {
 
     /** The copy is whole again, or is no longer needed. */
     void forget(StoredSegment segment) {
-        if (wal.exists(SegmentStreams.markerOf(segment))) {
+        if (isMarked(segment)) {
             wal.delete(SegmentStreams.markerOf(segment));
         }
         offsets.remove(segment);
+    }
+
+    /** A packed stream has taken the place of the one in which damage may have been found. */
+    void replaced(StoredSegment segment) {
+        if (!isMarked(segment)) {
+            offsets.remove(segment);
+        }
+    }
+
+    private boolean isMarked(StoredSegment segment) {
+        return segment.generation() == 0 && wal.exists(SegmentStreams.markerOf(segment));
     }
 
     void forget(StoredTopic topic) {

@@ -1,9 +1,7 @@
 package io.walrus.node.storage;
 
-import io.walrus.wal.Entry;
-import io.walrus.wal.Wal;
+import io.walrus.wal.EntryVisitor;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -23,19 +21,19 @@ import java.util.concurrent.Executor;
  */
 final class EntryFinder {
 
-    private static final int READ_BYTES = 1 << 20;
     private static final int KEPT_MAX = 64;
     private static final int TABLES_MAX = 16;
 
     /** A table that weighs more is not kept; sixteen of these are some 10 MB. */
     private static final int TABLE_SIZE_MAX = 10_000;
 
-    private record Key(String stream, long producer) {}
+    private record Key(StoredSegment segment, long producer) {}
 
     /** Numbers in a row at offsets in a row, under the first number. */
     private record Row(long offset, long count) {}
 
-    private final Wal wal;
+    private final SegmentLog log;
+    private final ReplicaStore replicas;
     private final Executor workers;
 
     /** Touched by one search at a time. */
@@ -50,27 +48,29 @@ final class EntryFinder {
             };
 
     /** Of the streams that were sealed here last; guarded by this. */
-    private final Map<String, ProducerTable> tables =
+    private final Map<StoredSegment, ProducerTable> tables =
             new LinkedHashMap<>() {
                 private static final long serialVersionUID = 1L;
 
                 @Override
-                protected boolean removeEldestEntry(Map.Entry<String, ProducerTable> eldest) {
+                protected boolean removeEldestEntry(
+                        Map.Entry<StoredSegment, ProducerTable> eldest) {
                     return size() > TABLES_MAX;
                 }
             };
 
     private CompletionStage<?> last = CompletableFuture.completedFuture(null);
 
-    EntryFinder(Wal wal, Executor workers) {
-        this.wal = wal;
+    EntryFinder(SegmentLog log, ReplicaStore replicas, Executor workers) {
+        this.log = log;
+        this.replicas = replicas;
         this.workers = workers;
     }
 
     /** A stream was sealed, and this is all that its writer knew of it. */
-    synchronized void remember(String stream, ProducerTable table) {
+    synchronized void remember(StoredSegment segment, ProducerTable table) {
         if (table.size() <= TABLE_SIZE_MAX) {
-            tables.put(stream, table);
+            tables.put(segment, table);
         }
     }
 
@@ -78,25 +78,25 @@ final class EntryFinder {
      * The offset of the entry; empty if the stream has it not. Fails if the stream is not sealed,
      * does not begin at 0 any more, or is damaged.
      */
-    synchronized CompletionStage<OptionalLong> find(String stream, ProducerSequence mark) {
-        ProducerTable table = tables.get(stream);
+    synchronized CompletionStage<OptionalLong> find(StoredSegment segment, ProducerSequence mark) {
+        ProducerTable table = tables.get(segment);
         Optional<OptionalLong> told = table == null ? Optional.empty() : table.whereInAll(mark);
         if (told.isPresent()) {
             return CompletableFuture.completedFuture(told.get());
         }
         CompletionStage<OptionalLong> found =
-                last.thenApplyAsync(before -> findNow(stream, mark), workers);
+                last.thenApplyAsync(before -> findNow(segment, mark), workers);
         last = found.exceptionally(failure -> OptionalLong.empty());
         return found;
     }
 
-    private OptionalLong findNow(String stream, ProducerSequence mark) {
-        if (!wal.exists(stream) || !wal.isSealed(stream)) {
+    private OptionalLong findNow(StoredSegment segment, ProducerSequence mark) {
+        if (!replicas.isSealed(segment)) {
             throw new SegmentStateException(
-                    "expected a sealed segment, but " + stream + " is open");
+                    "expected a sealed segment, but " + segment + " is open");
         }
         Map.Entry<Long, Row> row =
-                kept.computeIfAbsent(new Key(stream, mark.producer()), this::rowsOf)
+                kept.computeIfAbsent(new Key(segment, mark.producer()), this::rowsOf)
                         .floorEntry(mark.sequence());
         long ahead = row == null ? 0 : mark.sequence() - row.getKey();
         if (row != null && ahead < row.getValue().count()) {
@@ -107,17 +107,20 @@ final class EntryFinder {
 
     private NavigableMap<Long, Row> rowsOf(Key key) {
         var rows = new TreeMap<Long, Row>();
-        long offset = 0;
-        List<Entry> entries;
-        while (!(entries = wal.readAt(key.stream(), offset, READ_BYTES)).isEmpty()) {
-            for (Entry entry : entries) {
-                ProducerSequence mark = EntryHeader.markOf(entry);
-                if (mark.producer() == key.producer()) {
-                    add(rows, mark.sequence(), entry.offset());
-                }
-            }
-            offset = entries.get(entries.size() - 1).offset() + 1;
-        }
+        EntryVisitor visitor =
+                (offset, appendedMillis, stored) -> {
+                    ProducerSequence mark = EntryHeader.markOf(offset, stored);
+                    if (mark.producer() == key.producer()) {
+                        add(rows, mark.sequence(), offset);
+                    }
+                    return true;
+                };
+        long next = 0;
+        long from;
+        do {
+            from = next;
+            next = log.visit(key.segment(), from, visitor);
+        } while (next > from);
         return rows;
     }
 

@@ -5,8 +5,9 @@ import io.walrus.wal.WalException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 
-/** Lists and deletes the streams of the log by topic. Each method examines all streams once. */
+/** Lists, measures and deletes streams of the log. A method for topics examines all streams. */
 final class HeldStreams {
 
     private HeldStreams() {}
@@ -26,18 +27,35 @@ final class HeldStreams {
 
     /** Blocks until the deletion is durable. */
     static void delete(Wal wal, Set<StoredTopic> topics) {
-        List<String> streams =
+        delete(
+                wal,
                 wal.topics().stream()
                         .filter(
                                 stream ->
                                         SegmentStreams.topicOf(stream)
                                                 .filter(topics::contains)
                                                 .isPresent())
-                        .toList();
+                        .toList());
+    }
+
+    /** Blocks until the deletion is durable. A stream need not exist. */
+    static void delete(Wal wal, List<String> streams) {
         for (WalException failure : wal.deleteAll(streams).values()) {
             if (failure.kind() != WalException.Kind.NO_TOPIC) {
                 throw failure;
             }
+        }
+    }
+
+    /** Returns 0 for a stream that does not exist. */
+    static long measure(Wal wal, String stream, ToLongFunction<String> ofStream) {
+        try {
+            return wal.exists(stream) ? ofStream.applyAsLong(stream) : 0;
+        } catch (WalException refused) {
+            if (refused.kind() == WalException.Kind.NO_TOPIC) {
+                return 0;
+            }
+            throw refused;
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.walrus.node.storage;
 
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import java.util.HashMap;
@@ -26,7 +25,9 @@ public final class LogDirectory {
         return path;
     }
 
-    /** Returns the bytes by stored name, and omits the partitions that have no replica here. */
+    /**
+     * Returns the disk space by stored name, and omits the partitions that have no replica here.
+     */
     public CompletionStage<Map<String, Long>> bytesOf(List<TopicMetadata> partitions) {
         return store.onWorker(
                 () -> {
@@ -44,11 +45,6 @@ public final class LogDirectory {
     }
 
     private long bytesOf(TopicMetadata partition, SegmentMetadata segment) {
-        return segment.size()
-                .map(SegmentSize::bytes)
-                .orElseGet(
-                        () ->
-                                store.replicas()
-                                        .usedBytes(StoredSegment.of(partition, segment.number())));
+        return store.packed().storedBytes(StoredSegment.of(partition, segment.number()));
     }
 }

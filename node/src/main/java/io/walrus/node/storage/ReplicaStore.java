@@ -28,6 +28,7 @@ public final class ReplicaStore {
 
     private final Wal wal;
     private final SegmentLog log;
+    private final PackedSegments packed;
     private final Executor workers;
     private final CursorLogs cursors;
     private final DamageRecord damage;
@@ -49,16 +50,19 @@ public final class ReplicaStore {
     ReplicaStore(
             Wal wal,
             SegmentLog log,
+            PackedSegments packed,
+            DamageRecord damage,
             Executor workers,
             CursorLogs cursors,
             Consumer<StoredSegment> whenDamaged) {
         this.cursors = cursors;
-        this.damage = new DamageRecord(wal);
+        this.damage = damage;
+        this.packed = packed;
         this.whenDamaged = whenDamaged;
         this.wal = wal;
         this.log = log;
         this.workers = workers;
-        this.producers = new SealedProducers(wal, this, workers);
+        this.producers = new SealedProducers(new StoredLog(wal, packed), this, workers);
         this.seals = new SharedSeals(wal, workers);
     }
 
@@ -82,15 +86,32 @@ public final class ReplicaStore {
      */
     public CompletionStage<Long> store(
             StoredSegment segment, long offset, List<ByteBuffer> entries, Instant appendedAt) {
-        return damage.isDamaged(segment)
-                ? CompletableFuture.failedStage(damaged(segment))
+        if (damage.isDamaged(segment)) {
+            return CompletableFuture.failedStage(damaged(segment));
+        }
+        return hasOnlyBlocks(segment)
+                ? CompletableFuture.failedStage(takesNoEntries(segment))
                 : writer(segment).store(offset, entries, appendedAt);
     }
 
     /** As {@link #store}, for entries that another node has. */
     public CompletionStage<Long> copy(
             StoredSegment segment, long offset, List<ByteBuffer> entries, Instant appendedAt) {
-        return writer(segment).copy(offset, entries, appendedAt);
+        if (packed.isPacked(segment)) {
+            return CompletableFuture.completedStage(count(segment));
+        }
+        return hasOnlyBlocks(segment)
+                ? CompletableFuture.failedStage(takesNoEntries(segment))
+                : writer(segment).copy(offset, entries, appendedAt);
+    }
+
+    /** Whether an append would create a stream that must not exist. */
+    boolean hasOnlyBlocks(StoredSegment segment) {
+        return segment.generation() > 0 || packed.isPacked(segment);
+    }
+
+    private static SegmentStateException takesNoEntries(StoredSegment segment) {
+        return new SegmentStateException(segment + " is sealed and no longer accepts entries");
     }
 
     /** Whether these bytes start with an entry header that this release can read. */
@@ -100,7 +121,11 @@ public final class ReplicaStore {
 
     /** Takes nothing more from the segment's leader; completes with the number of entries. */
     CompletionStage<Long> fence(StoredSegment segment) {
-        return writer(segment).fence();
+        return hasOnlyBlocks(segment)
+                ? CompletableFuture.completedStage(count(segment))
+                : writer(segment)
+                        .fence()
+                        .thenApply(written -> packed.isPacked(segment) ? count(segment) : written);
     }
 
     /**
@@ -131,13 +156,13 @@ public final class ReplicaStore {
 
     /** Whether anything of the segment is here. */
     public boolean isHeld(StoredSegment segment) {
-        return wal.exists(streamOf(segment));
+        return wal.exists(streamOf(segment)) || packed.isPacked(segment);
     }
 
     /** Whether the segment takes no more entries here, and these are on disk. */
     public boolean isSealed(StoredSegment segment) {
-        String stream = streamOf(segment);
-        return wal.exists(stream) && wal.isSealed(stream);
+        return measureOriginal(segment, stream -> wal.isSealed(stream) ? 1 : 0) == 1
+                || packed.isPacked(segment);
     }
 
     /**
@@ -183,26 +208,16 @@ public final class ReplicaStore {
         whenDamaged.accept(segment);
     }
 
-    /** How many entries of the segment are here, whether or not readers may see them. */
+    /** The end of the offsets that are here, whether or not readers may see them. */
     public long count(StoredSegment segment) {
-        return measure(segment, wal::endOffset);
+        long written = measureOriginal(segment, wal::endOffset);
+        PackedSegment blocks = packed.find(segment);
+        return blocks == null ? written : blocks.count();
     }
 
-    /** The disk space that those entries use. */
-    long usedBytes(StoredSegment segment) {
-        return measure(segment, wal::usedBytes);
-    }
-
-    private long measure(StoredSegment segment, ToLongFunction<String> ofStream) {
-        String stream = streamOf(segment);
-        try {
-            return wal.exists(stream) ? ofStream.applyAsLong(stream) : 0;
-        } catch (WalException refused) {
-            if (refused.kind() == WalException.Kind.NO_TOPIC) {
-                return 0;
-            }
-            throw refused;
-        }
+    /** Call it before looking for the packed form, which may replace the original meanwhile. */
+    private long measureOriginal(StoredSegment segment, ToLongFunction<String> ofStream) {
+        return segment.generation() > 0 ? 0 : HeldStreams.measure(wal, streamOf(segment), ofStream);
     }
 
     /** Whether this copy has unreadable entries, or may lack entries that it once confirmed. */
@@ -240,7 +255,7 @@ public final class ReplicaStore {
                 .clear(
                         () -> {
                             damage.beginReplacing(segment);
-                            deleteStream(segment);
+                            packed.delete(segment);
                             damage.emptied(segment);
                         });
     }
@@ -262,11 +277,19 @@ public final class ReplicaStore {
                             "expected at least %d entries in %s, found %d"
                                     .formatted(count, segment, found)));
         }
+        if (hasOnlyBlocks(segment)) {
+            return CompletableFuture.runAsync(() -> sealed(segment, count), workers);
+        }
         CompletionStage<Void> exists =
                 isHeld(segment)
                         ? CompletableFuture.completedStage(null)
                         : CompletableFuture.runAsync(() -> wal.create(streamOf(segment)), workers);
         return exists.thenCompose(created -> seals.seal(streamOf(segment)))
+                .exceptionallyCompose(
+                        failure ->
+                                packed.isPacked(segment)
+                                        ? CompletableFuture.completedStage(null)
+                                        : CompletableFuture.failedStage(failure))
                 .thenRunAsync(() -> sealed(segment, count), workers);
     }
 
@@ -285,22 +308,16 @@ public final class ReplicaStore {
         }
     }
 
-    /** Removes the entries of a segment from this node. */
+    /** Removes this generation of a segment from this node, in both forms. */
     public CompletionStage<Void> drop(StoredSegment segment) {
         return onWorker(
                 () -> {
                     writers.remove(segment);
                     sealedEmpty.remove(segment);
-                    deleteStream(segment);
+                    packed.delete(segment);
                     damage.forget(segment);
                     return null;
                 });
-    }
-
-    private void deleteStream(StoredSegment segment) {
-        if (wal.exists(streamOf(segment))) {
-            wal.delete(streamOf(segment));
-        }
     }
 
     void forget(StoredTopic topic) {

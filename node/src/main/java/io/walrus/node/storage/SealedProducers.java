@@ -1,9 +1,6 @@
 package io.walrus.node.storage;
 
-import static io.walrus.node.storage.SegmentStreams.streamOf;
-
 import io.walrus.wal.EntryVisitor;
-import io.walrus.wal.Wal;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -30,15 +27,15 @@ public final class SealedProducers {
     /** A copy may have more entries than the count that the cluster agreed on. */
     private record Key(StoredSegment segment, long count) {}
 
-    private final Wal wal;
+    private final SegmentLog log;
     private final ReplicaStore replicas;
     private final Executor workers;
     private final Map<Key, byte[]> cached = new LinkedHashMap<>();
     private long cachedBytes;
     private CompletionStage<?> lastScan = CompletableFuture.completedStage(null);
 
-    SealedProducers(Wal wal, ReplicaStore replicas, Executor workers) {
-        this.wal = wal;
+    SealedProducers(SegmentLog log, ReplicaStore replicas, Executor workers) {
+        this.log = log;
         this.replicas = replicas;
         this.workers = workers;
     }
@@ -76,6 +73,10 @@ public final class SealedProducers {
             return known;
         }
         StoredSegment segment = key.segment();
+        if (segment.generation() > 0) {
+            throw new SegmentStateException(
+                    segment + " no longer has all of its producers' entries");
+        }
         var scan = new ProducerScan();
         EntryVisitor visitor =
                 (offset, timestampMillis, stored) -> {
@@ -84,7 +85,7 @@ public final class SealedProducers {
                 };
         while (scan.end() < key.count()) {
             long from = scan.end();
-            replicas.read(segment, from, () -> wal.visit(streamOf(segment), from, visitor));
+            replicas.read(segment, from, () -> log.visit(segment, from, visitor));
             if (scan.end() == from) {
                 throw new SegmentStateException(
                         "expected %d entries in %s, found %d on this node"

@@ -1,15 +1,13 @@
 package io.walrus.node.storage;
 
-import static io.walrus.node.storage.SegmentStreams.streamOf;
-
 import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import java.util.List;
 
 /**
- * The stored entries of this node's segments. Readers and copies get entries only from here, and
- * assume that any offset may be a hole. Any thread may call; both methods may block.
+ * The stored entries of this node's segments, in either form. Readers and copies get entries only
+ * from here, and assume that any offset may be a hole. Any thread may call; both methods may block.
  */
 public interface SegmentLog {
 
@@ -22,19 +20,4 @@ public interface SegmentLog {
 
     /** As {@link Wal#readBatchesAt}. */
     List<Entry> batches(StoredSegment segment, long offset, int bytesMax);
-
-    /** The segments as they were written, each in one stream of the log engine. */
-    static SegmentLog of(Wal wal) {
-        return new SegmentLog() {
-            @Override
-            public long visit(StoredSegment segment, long offset, EntryVisitor visitor) {
-                return wal.visit(streamOf(segment), offset, visitor);
-            }
-
-            @Override
-            public List<Entry> batches(StoredSegment segment, long offset, int bytesMax) {
-                return wal.readBatchesAt(streamOf(segment), offset, bytesMax);
-            }
-        };
-    }
 }

@@ -16,6 +16,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Reads this node's copies of segments. It decides how far a segment may be read, and on which
@@ -25,6 +27,7 @@ public final class SegmentReads {
 
     private final Wal wal;
     private final SegmentLog log;
+    private final PackedSegments packed;
     private final ReplicaStore replicas;
     private final SegmentWriters writers;
     private final EntryFinder finder;
@@ -38,6 +41,7 @@ public final class SegmentReads {
     SegmentReads(
             Wal wal,
             SegmentLog log,
+            PackedSegments packed,
             ReplicaStore replicas,
             SegmentWriters writers,
             EntryFinder finder,
@@ -47,6 +51,7 @@ public final class SegmentReads {
             Consumer<StoredSegment> whenDamaged) {
         this.wal = wal;
         this.log = log;
+        this.packed = packed;
         this.replicas = replicas;
         this.writers = writers;
         this.finder = finder;
@@ -122,11 +127,54 @@ public final class SegmentReads {
         return CompletableFuture.supplyAsync(
                 () -> {
                     long end = wholeCount(segment);
-                    Instant time = Instant.ofEpochMilli(epochMillis);
-                    return end == 0
-                            ? 0
-                            : Math.min(end, wal.offsetAtTime(streamOf(segment), time).orElse(end));
+                    return end == 0 ? 0 : Math.min(end, searchTime(segment, epochMillis));
                 },
+                workers);
+    }
+
+    private long searchTime(StoredSegment segment, long epochMillis) {
+        Instant time = Instant.ofEpochMilli(epochMillis);
+        Supplier<Long> inOriginal =
+                () -> wal.offsetAtTime(streamOf(segment), time).orElse(Long.MAX_VALUE);
+        return replicas.read(
+                segment,
+                0,
+                () ->
+                        new StoredLog(wal, packed)
+                                .inEitherForm(
+                                        segment,
+                                        inOriginal,
+                                        blocks -> blocks.offsetAtTime(epochMillis)));
+    }
+
+    /**
+     * Looks up the first entry, from an offset on, whose timestamp is at least this. An entry
+     * without a timestamp of its own counts with its append time.
+     *
+     * @return the entry's offset, or the segment's count if there is none; empty unless the segment
+     *     is packed here, since the other form has no index
+     */
+    public CompletionStage<OptionalLong> offsetAtTimestamp(
+            StoredSegment segment, long fromOffset, long timestampMillis) {
+        return lookUp(segment, blocks -> blocks.offsetAtTimestamp(fromOffset, timestampMillis));
+    }
+
+    /**
+     * Looks up the latest timestamp from an offset on, like {@link #offsetAtTimestamp}. It is -1 if
+     * there are no such entries.
+     */
+    public CompletionStage<OptionalLong> maxTimestamp(StoredSegment segment, long fromOffset) {
+        return lookUp(segment, blocks -> blocks.maxTimestamp(fromOffset));
+    }
+
+    private CompletionStage<OptionalLong> lookUp(
+            StoredSegment segment, ToLongFunction<PackedSegment> search) {
+        PackedSegment blocks = packed.find(segment);
+        if (blocks == null || blocks.count() == 0) {
+            return CompletableFuture.completedStage(OptionalLong.empty());
+        }
+        return CompletableFuture.supplyAsync(
+                () -> OptionalLong.of(replicas.read(segment, 0, () -> search.applyAsLong(blocks))),
                 workers);
     }
 
@@ -137,7 +185,7 @@ public final class SegmentReads {
      * @return fails with an {@link IllegalStateException} while that cannot be determined
      */
     public CompletionStage<OptionalLong> find(StoredSegment segment, ProducerSequence mark) {
-        return finder.find(streamOf(segment), mark)
+        return finder.find(segment, mark)
                 .thenApply(
                         offset ->
                                 offset.orElse(Long.MAX_VALUE) < wholeCount(segment)
@@ -150,7 +198,10 @@ public final class SegmentReads {
         long end = endFor(segment, offset);
         requireHeld.run();
         ReadResult result = new Pass(segment, offset, end, sink).run();
-        if (readsMemory && result.count() == sink.entriesMax()) {
+        PackedSegment blocks = packed.find(segment);
+        if (blocks != null) {
+            blocks.readAhead(offset, result.next().offset(), workers);
+        } else if (readsMemory && result.count() == sink.entriesMax()) {
             long next = result.next().offset();
             warm.afterRead(
                     segment, offset, next - offset, end, ahead -> readAhead(segment, next, ahead));
@@ -177,6 +228,9 @@ public final class SegmentReads {
      */
     private long wholeCount(StoredSegment segment) {
         OptionalLong agreed = agreedCount.apply(segment);
+        if (agreed.isEmpty() && segment.generation() > 0 && !packed.isPacked(segment)) {
+            throw new SegmentStateException(segment + " is no longer on this node");
+        }
         if (agreed.isEmpty()) {
             return readableCount(segment);
         }
@@ -193,6 +247,10 @@ public final class SegmentReads {
 
     /** Whether the entries are few and in memory, so that the calling thread may read them. */
     private boolean isInMemory(StoredSegment segment, long offset, long count) {
+        PackedSegment blocks = packed.find(segment);
+        if (blocks != null) {
+            return count <= WarmRanges.READ_ENTRIES_MAX && blocks.isDecoded(offset, count);
+        }
         SegmentWriter writer = writers.find(segment);
         return readsMemory
                 && ((writer != null && writer.isReadAtOnce(offset, count))

@@ -23,10 +23,12 @@ import java.util.function.ToLongFunction;
 final class SegmentSizes {
 
     private final Wal wal;
+    private final StoredLog log;
     private final ReplicaStore replicas;
     private final Map<StoredSegment, SegmentSize> measured = new ConcurrentHashMap<>();
 
-    SegmentSizes(Wal wal, ReplicaStore replicas) {
+    SegmentSizes(Wal wal, StoredLog log, ReplicaStore replicas) {
+        this.log = log;
         this.wal = wal;
         this.replicas = replicas;
     }
@@ -49,6 +51,9 @@ final class SegmentSizes {
             // An empty segment may have no stream.
             if (count == 0 && (known.isSealedEmpty() || isLedHere.test(segment, known.epoch()))) {
                 held.put(known.number(), SegmentSize.EMPTY);
+            } else if (segment.generation() > 0 && isWhole(segment, count)) {
+                // Its entries do not show the times of those that compaction has removed.
+                known.size().ifPresent(size -> held.put(known.number(), size));
             } else {
                 of(segment, count).ifPresent(size -> held.put(known.number(), size));
             }
@@ -74,22 +79,32 @@ final class SegmentSizes {
     }
 
     private Optional<SegmentSize> measure(StoredSegment segment, long readable) {
-        String stream = streamOf(segment);
-        if (!wal.exists(stream)
-                || wal.endOffset(stream) < readable
-                || replicas.isDamaged(segment)) {
+        if (!isWhole(segment, readable)) {
             return Optional.empty();
         }
         var size =
                 readable == 0
                         ? SegmentSize.EMPTY
-                        : new SegmentSize(
-                                readable,
-                                wal.usedBytes(stream),
-                                appendedAt(stream, 0),
-                                appendedAt(stream, readable - 1));
+                        : log.inEitherForm(
+                                segment,
+                                () -> measureOriginal(streamOf(segment), readable),
+                                PackedSegment::size);
         measured.put(segment, size);
         return Optional.of(size);
+    }
+
+    private boolean isWhole(StoredSegment segment, long count) {
+        return replicas.isHeld(segment)
+                && replicas.count(segment) >= count
+                && !replicas.isDamaged(segment);
+    }
+
+    private SegmentSize measureOriginal(String stream, long readable) {
+        return new SegmentSize(
+                readable,
+                wal.usedBytes(stream),
+                appendedAt(stream, 0),
+                appendedAt(stream, readable - 1));
     }
 
     private long appendedAt(String stream, long offset) {

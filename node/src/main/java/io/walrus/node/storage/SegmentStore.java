@@ -12,6 +12,7 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.WalStats;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The segments and shared cursors that this node stores, on the log engine.
@@ -60,6 +62,7 @@ public final class SegmentStore {
     private Executor workers;
     private SegmentWriters writers;
     private CursorLogs cursors;
+    private PackedSegments packed;
     private ReplicaStore replicas;
     private SegmentSizes sizes;
     private SegmentReads reads;
@@ -105,7 +108,7 @@ public final class SegmentStore {
      * @param engine opens a log with the given options, as {@link Wal#open} does
      */
     public void open(Executor workers, Function<WalOptions, Wal> engine) {
-        open(workers, engine, SegmentLog::of);
+        open(workers, engine, UnaryOperator.identity());
     }
 
     /**
@@ -114,7 +117,7 @@ public final class SegmentStore {
      * @param entries determines which of the log's entries readers and copies get
      */
     public void open(
-            Executor workers, Function<WalOptions, Wal> engine, Function<Wal, SegmentLog> entries) {
+            Executor workers, Function<WalOptions, Wal> engine, UnaryOperator<SegmentLog> entries) {
         this.workers = workers;
         LongConsumer written =
                 options.fsync() instanceof FsyncPolicy.None
@@ -130,13 +133,35 @@ public final class SegmentStore {
                                 .entryBytesMax(ENTRY_BYTES_MAX + EntryHeader.BYTES_MAX)
                                 .topicNameLengthMax(SegmentStreams.NAME_LENGTH_MAX));
 
-        SegmentLog log = entries.apply(wal);
-        var finder = new EntryFinder(wal, workers);
-        this.cursors = new CursorLogs(wal, workers);
+        try {
+            openParts(entries);
+        } catch (RuntimeException refused) {
+            closeAfter(refused);
+            throw refused;
+        }
+    }
 
-        this.replicas =
-                new ReplicaStore(
-                        wal, log, workers, cursors, segment -> whenDamaged.accept(segment));
+    /** Releases the directory of a store that cannot be used. */
+    private void closeAfter(RuntimeException refused) {
+        Wal opened = wal;
+        wal = null;
+        try {
+            opened.close();
+        } catch (WalException alsoRefused) {
+            refused.addSuppressed(alsoRefused);
+        }
+    }
+
+    private void openParts(UnaryOperator<SegmentLog> entries) {
+        Consumer<StoredSegment> damaged = segment -> whenDamaged.accept(segment);
+        var damage = new DamageRecord(wal);
+        this.packed =
+                new PackedSegments(wal, workers, scheduler, damage, damaged, options.packing());
+        var stored = new StoredLog(wal, packed);
+        SegmentLog log = entries.apply(stored);
+        this.cursors = new CursorLogs(wal, workers);
+        this.replicas = new ReplicaStore(wal, log, packed, damage, workers, cursors, damaged);
+        var finder = new EntryFinder(stored, replicas, workers);
         this.writers =
                 new SegmentWriters(
                         wal,
@@ -152,14 +177,15 @@ public final class SegmentStore {
                 new SegmentReads(
                         wal,
                         log,
+                        packed,
                         replicas,
                         writers,
                         finder,
                         workers,
                         options.readsMemory(),
                         new WarmRanges(scheduler::nanoTime),
-                        segment -> whenDamaged.accept(segment));
-        this.sizes = new SegmentSizes(wal, replicas);
+                        damaged);
+        this.sizes = new SegmentSizes(wal, stored, replicas);
     }
 
     private SegmentWriter newWriter(
@@ -192,6 +218,7 @@ public final class SegmentStore {
             return;
         }
         writers.abandon(topic -> true).join();
+        packed.close();
         wal.close();
     }
 
@@ -202,6 +229,11 @@ public final class SegmentStore {
 
     public SegmentReads reads() {
         return reads;
+    }
+
+    /** The segments that are compressed or compacted. */
+    public PackedSegments packed() {
+        return packed;
     }
 
     /** The stored positions of the shared cursors. */
@@ -261,8 +293,8 @@ public final class SegmentStore {
     }
 
     /**
-     * Removes a sealed segment from this node. If this node wrote it and has not heard of the seal,
-     * its appends in flight get their outcome first. Idempotent.
+     * Removes one generation of a sealed segment from this node. If this node wrote it and has not
+     * heard of the seal, its appends in flight get their outcome first. Idempotent.
      *
      * @param count how many entries it was sealed with, if that is known
      */
@@ -291,7 +323,7 @@ public final class SegmentStore {
             replicas.forget(topic);
         }
         sizes.forget(topics);
-        HeldStreams.delete(wal, topics);
+        packed.delete(topics);
     }
 
     /** Runs work that may block or take long, such as listing {@link #topics}. */

@@ -8,21 +8,25 @@ import java.util.Optional;
  * The one place that maps a segment or a topic's shared cursor to the name of its stream in the log
  * engine.
  *
- * <p>{@code e.<topic>.<id>.<number>} is a segment, {@code c.<topic>.<id>} a cursor log. The numbers
- * follow the last dots, and the first letter tells the kind, so no two of them meet whatever a
- * topic is called. The id keeps a topic apart from a deleted one of the same name.
+ * <p>{@code e.<topic>.<id>.<number>} is a segment as it was written, {@code
+ * p.<topic>.<id>.<number>.<generation>} a packed segment, and {@code c.<topic>.<id>} a cursor log.
+ * The numbers follow the last dots, and the first letter tells the kind, so no two of them meet
+ * whatever a topic is called. The id keeps a topic apart from a deleted one of the same name.
  *
  * <p>The log engine does not allow {@code @}, so the number of a partition follows the id instead:
  * {@code orders@3} with id 17 is written {@code orders.17-3}.
  */
 final class SegmentStreams {
 
-    /** The longest stream name: its kind, a topic, an id, a partition and a segment number. */
-    static final int NAME_LENGTH_MAX = 2 + TopicName.TOPIC_LENGTH_MAX + 1 + 19 + 5 + 1 + 10;
+    /** The longest stream name: its kind, a topic, an id, a partition, a number, a generation. */
+    static final int NAME_LENGTH_MAX =
+            2 + TopicName.TOPIC_LENGTH_MAX + 1 + 19 + 5 + 1 + 10 + 1 + 12;
 
     /** Start of the names of cursor logs. */
     static final String CURSOR_PREFIX = "c.";
 
+    private static final String WRITTEN_PREFIX = "e.";
+    private static final String PACKED_PREFIX = "p.";
     private static final String MARKER_PREFIX = "r.";
 
     /**
@@ -32,8 +36,20 @@ final class SegmentStreams {
 
     private SegmentStreams() {}
 
+    /** The stream that is appended to. A compacted segment has only its packed stream. */
     static String streamOf(StoredSegment segment) {
-        return "e." + nameAndId(segment.topic()) + "." + segment.number();
+        return segment.generation() > 0
+                ? packedStreamOf(segment)
+                : WRITTEN_PREFIX + nameAndId(segment.topic()) + "." + segment.number();
+    }
+
+    static String packedStreamOf(StoredSegment segment) {
+        return PACKED_PREFIX
+                + nameAndId(segment.topic())
+                + "."
+                + segment.number()
+                + "."
+                + segment.generation();
     }
 
     static String cursorStreamOf(StoredTopic topic) {
@@ -57,13 +73,29 @@ final class SegmentStreams {
 
     private static Optional<StoredSegment> markedBy(String stream) {
         return stream.startsWith(MARKER_PREFIX)
-                ? segmentOf("e." + stream.substring(2))
+                ? writtenIn(WRITTEN_PREFIX + stream.substring(2))
                 : Optional.empty();
     }
 
+    /** The segment that a stream holds in either form. */
     static Optional<StoredSegment> segmentOf(String stream) {
+        return writtenIn(stream).or(() -> packedIn(stream));
+    }
+
+    static Optional<StoredSegment> packedIn(String stream) {
         int dot = stream.lastIndexOf('.');
-        return stream.startsWith("e.") && dot > 2
+        return stream.startsWith(PACKED_PREFIX) && dot > 2
+                ? writtenIn(WRITTEN_PREFIX + stream.substring(2, dot))
+                        .map(
+                                segment ->
+                                        segment.withGeneration(
+                                                Long.parseLong(stream.substring(dot + 1))))
+                : Optional.empty();
+    }
+
+    static Optional<StoredSegment> writtenIn(String stream) {
+        int dot = stream.lastIndexOf('.');
+        return stream.startsWith(WRITTEN_PREFIX) && dot > 2
                 ? topicIn(stream.substring(2, dot))
                         .map(topic -> topic.segment(Integer.parseInt(stream.substring(dot + 1))))
                 : Optional.empty();

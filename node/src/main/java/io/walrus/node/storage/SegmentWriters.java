@@ -213,11 +213,9 @@ public final class SegmentWriters {
                 done ->
                         CompletableFuture.supplyAsync(
                                 () -> {
-                                    String stream = streamOf(segment);
-                                    wal.create(stream);
-                                    long count = wal.seal(stream);
+                                    long count = sealStream(segment);
                                     if (writer != null) {
-                                        finder.remember(stream, writer.producers());
+                                        finder.remember(segment, writer.producers());
                                         replicas.producers()
                                                 .remember(segment, count, writer.producers());
                                     }
@@ -225,6 +223,18 @@ public final class SegmentWriters {
                                     return count;
                                 },
                                 workers));
+    }
+
+    private long sealStream(StoredSegment segment) {
+        if (!replicas.hasOnlyBlocks(segment)) {
+            wal.create(streamOf(segment));
+            long count = wal.seal(streamOf(segment));
+            // The stream is empty if the packed form has just replaced it.
+            if (!replicas.hasOnlyBlocks(segment)) {
+                return count;
+            }
+        }
+        return replicas.count(segment);
     }
 
     /** Stops the segment's writer, if any. Its appends in flight get their outcome later. */

@@ -13,6 +13,7 @@ import java.nio.file.Path;
  * @param segmentBytesMax a segment is full once its payloads reach this many bytes; at least 1
  * @param workers threads of the storage pool
  * @param backend how the log engine reads and writes its files
+ * @param packing how sealed segments are compressed
  */
 public record StorageOptions(
         Path dir,
@@ -20,7 +21,8 @@ public record StorageOptions(
         long segmentEntriesMax,
         long segmentBytesMax,
         int workers,
-        Backend backend) {
+        Backend backend,
+        PackOptions packing) {
 
     public StorageOptions {
         if (segmentEntriesMax < 1) {
@@ -35,6 +37,24 @@ public record StorageOptions(
             throw new IllegalArgumentException(
                     "expected at least 1 storage worker, got " + workers);
         }
+    }
+
+    /** With the default compression. */
+    public StorageOptions(
+            Path dir,
+            FsyncPolicy fsync,
+            long segmentEntriesMax,
+            long segmentBytesMax,
+            int workers,
+            Backend backend) {
+        this(
+                dir,
+                fsync,
+                segmentEntriesMax,
+                segmentBytesMax,
+                workers,
+                backend,
+                PackOptions.DEFAULTS);
     }
 
     /** With the backend that the log engine prefers. */

@@ -13,11 +13,22 @@ import java.util.function.BooleanSupplier;
  *
  * @param topic the topic it belongs to
  * @param number its number, from 1
+ * @param generation 0 for the segment as it was written, or else the pass that compacted it
  */
-public record StoredSegment(StoredTopic topic, int number) {
+public record StoredSegment(StoredTopic topic, int number, long generation) {
 
+    /** The segment as it was written. */
+    public StoredSegment(StoredTopic topic, int number) {
+        this(topic, number, 0);
+    }
+
+    /** The segment's current generation; 0 if the topic does not have that segment. */
     public static StoredSegment of(TopicMetadata topic, int number) {
-        return StoredTopic.of(topic).segment(number);
+        return new StoredSegment(StoredTopic.of(topic), number, 0);
+    }
+
+    public StoredSegment withGeneration(long other) {
+        return new StoredSegment(topic, number, other);
     }
 
     /** Empty if the view has no such topic. */
@@ -25,9 +36,11 @@ public record StoredSegment(StoredTopic topic, int number) {
         return view.topic(segment.topic()).map(topic -> of(topic, segment.number()));
     }
 
-    /** What the view tells of it; empty if that has no such segment of this life of the topic. */
+    /** Empty unless the view has this generation of the segment, in this life of the topic. */
     public Optional<SegmentMetadata> knownIn(ClusterMetadata view) {
-        return topic.isIn(view) ? view.segment(id()) : Optional.empty();
+        return topic.isIn(view)
+                ? view.segment(id()).filter(known -> generation == 0)
+                : Optional.empty();
     }
 
     /** Whether its topic is there and keeps it no more. */
@@ -53,6 +66,10 @@ public record StoredSegment(StoredTopic topic, int number) {
 
     @Override
     public String toString() {
-        return "segment " + number + " of " + topic;
+        return "segment "
+                + number
+                + " of "
+                + topic
+                + (generation == 0 ? "" : " (generation " + generation + ")");
     }
 }

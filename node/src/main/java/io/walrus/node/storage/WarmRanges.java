@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class WarmRanges {
 
     /** For a larger read, the thread switch is a small part of the time. */
-    private static final int READ_ENTRIES_MAX = 32;
+    static final int READ_ENTRIES_MAX = 32;
 
     private static final int AHEAD_BYTES_MAX = 64 << 10;
 

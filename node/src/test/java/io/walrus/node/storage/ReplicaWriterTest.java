@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.node.task.ManualScheduler;
 import io.walrus.wal.Entry;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
@@ -29,19 +30,23 @@ final class ReplicaWriterTest {
     private static final StoredSegment SEGMENT = TOPIC.segment(4);
 
     @TempDir private Path dir;
+    private final ManualScheduler scheduler = new ManualScheduler();
     private Wal wal;
     private ReplicaStore replicas;
 
     @BeforeEach
     void open() {
         wal = Wal.open(WalOptions.in(dir).fsync(FsyncPolicy.none()));
-        replicas =
-                new ReplicaStore(
-                        wal,
-                        SegmentLog.of(wal),
-                        Runnable::run,
-                        new CursorLogs(wal, Runnable::run),
-                        segment -> {});
+        replicas = replicasOn(wal, Runnable::run, new CursorLogs(wal, Runnable::run));
+    }
+
+    private ReplicaStore replicasOn(Wal log, Executor workers, CursorLogs cursors) {
+        var damage = new DamageRecord(log);
+        var packed =
+                new PackedSegments(
+                        log, workers, scheduler, damage, segment -> {}, PackOptions.DEFAULTS);
+        return new ReplicaStore(
+                log, new StoredLog(log, packed), packed, damage, workers, cursors, segment -> {});
     }
 
     @AfterEach
@@ -109,9 +114,7 @@ final class ReplicaWriterTest {
                 };
         try (Wal durable = Wal.open(WalOptions.in(other).fsync(FsyncPolicy.each()))) {
             var cursors = new CursorLogs(durable, workers);
-            var store =
-                    new ReplicaStore(
-                            durable, SegmentLog.of(durable), workers, cursors, segment -> {});
+            var store = replicasOn(durable, workers, cursors);
             for (int offset = 1; offset <= 20; offset++) {
                 get(store.moveCursor(SEGMENT, new CursorPosition(1, offset)));
             }

@@ -1,0 +1,33 @@
+package io.walrus.node.storage;
+
+/**
+ * How a node compresses its sealed segments.
+ *
+ * @param bytesPerSecond the rate at which it compresses while entries are being appended; 0 leaves
+ *     all segments as they were written
+ * @param blockBytes the memory of one uncompressed block. A larger entry gets a block of its own
+ * @param segmentBytesMin a smaller segment is left alone
+ * @param ratioMax a segment is left alone if more than this share of its size would remain
+ * @param usesZstd false makes the node behave as if it lacked the zstd library
+ */
+public record PackOptions(
+        long bytesPerSecond,
+        int blockBytes,
+        long segmentBytesMin,
+        double ratioMax,
+        boolean usesZstd) {
+
+    /** The default of {@link #bytesPerSecond}. */
+    public static final long BYTES_PER_SECOND = 32 << 20;
+
+    public static final PackOptions DEFAULTS = at(BYTES_PER_SECOND);
+
+    /** The defaults, with another rate. */
+    public static PackOptions at(long bytesPerSecond) {
+        return new PackOptions(bytesPerSecond, 256 << 10, 16 << 10, 0.9, true);
+    }
+
+    BlockCodec codec() {
+        return usesZstd && ZstdLibrary.isUsable() ? BlockCodec.ZSTD : BlockCodec.DEFLATE;
+    }
+}

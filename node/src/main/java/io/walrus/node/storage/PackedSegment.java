@@ -1,0 +1,251 @@
+package io.walrus.node.storage;
+
+import io.walrus.metadata.SegmentSize;
+import io.walrus.node.storage.PackedIndex.Row;
+import io.walrus.wal.Entry;
+import io.walrus.wal.EntryVisitor;
+import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Reads one sealed stream in the packed form; see {@link StoredBlock}. Thread-safe. Its methods
+ * block, and belong on a storage worker, unless they say otherwise.
+ */
+final class PackedSegment {
+
+    /** As in a read of the log engine. */
+    private static final int BATCH_ENTRIES_MAX = 2_000;
+
+    /** About as much as a Kafka consumer fetches from a partition. */
+    private static final int AHEAD_BLOCKS = 4;
+
+    /** The cache's number for the index. */
+    private static final int INDEX = -1;
+
+    private final Wal wal;
+    private final String stream;
+    private final long count;
+    private final BlockCache cache;
+    private final Runnable whenIndexDamaged;
+    private final AtomicBoolean isReadingAhead = new AtomicBoolean();
+
+    PackedSegment(Wal wal, String stream, long count, BlockCache cache, Runnable whenIndexDamaged) {
+        this.wal = wal;
+        this.stream = stream;
+        this.count = count;
+        this.cache = cache;
+        this.whenIndexDamaged = whenIndexDamaged;
+    }
+
+    /** Reads an entry of a packed stream, which must exist. */
+    static StoredBlock read(Wal wal, String stream, long number) {
+        var found = new ArrayList<byte[]>(1);
+        wal.visit(stream, number, (offset, millis, stored) -> !found.add(copyOf(stored)));
+        if (found.isEmpty()) {
+            throw StoredBlock.damaged("entry %d of %s is missing".formatted(number, stream));
+        }
+        return new StoredBlock(found.get(0));
+    }
+
+    /** The range of offsets; 0 if the header is damaged. Does not block. */
+    long count() {
+        return count;
+    }
+
+    SegmentSize size() {
+        return index().size(count);
+    }
+
+    /** As {@link SegmentLog#visit}. */
+    long visit(long offset, EntryVisitor visitor) {
+        if (offset >= count) {
+            return offset;
+        }
+        PackedIndex index = index();
+        boolean hasVisited = false;
+        for (int number = index.blockOf(offset); number < index.rows().size(); number++) {
+            PackedBlock block;
+            try {
+                block = block(index, number);
+            } catch (WalException unreadable) {
+                if (hasVisited) {
+                    return index.rows().get(number).firstOffset();
+                }
+                throw unreadable;
+            }
+            int from = block.indexOf(offset);
+            int stop = block.visit(from, visitor);
+            if (stop < block.count()) {
+                return block.offset(stop) + 1;
+            }
+            hasVisited |= from < block.count();
+        }
+        return count;
+    }
+
+    /** As {@link SegmentLog#batches}. The segment's count is final, so a batch may be divided. */
+    List<Entry> entries(long offset, int bytesMax) {
+        var entries = new ArrayList<Entry>();
+        var bytes = new long[1];
+        visit(
+                offset,
+                (at, millis, stored) -> {
+                    bytes[0] += stored.remaining();
+                    if (entries.isEmpty() || bytes[0] <= bytesMax) {
+                        entries.add(new Entry(at, millis, stored.slice().asReadOnlyBuffer()));
+                    }
+                    return bytes[0] < bytesMax && entries.size() < BATCH_ENTRIES_MAX;
+                });
+        return entries;
+    }
+
+    /** Whether a read of this many entries needs only one cached block. Does not block. */
+    boolean isDecoded(long offset, long entries) {
+        if (!(cache.find(this, INDEX) instanceof PackedIndex index)) {
+            return false;
+        }
+        int number = index.blockOf(offset);
+        return cache.find(this, number) instanceof PackedBlock block
+                && (block.count() - block.indexOf(offset) >= entries
+                        || number == index.rows().size() - 1);
+    }
+
+    /**
+     * Has a worker decompress the blocks after a read of {@code [from, next)}, while the reader is
+     * busy with its entries. A read within one block may be a lookup, and gets none. Does not
+     * block.
+     */
+    void readAhead(long from, long next, Executor workers) {
+        if (!(cache.find(this, INDEX) instanceof PackedIndex index)) {
+            return;
+        }
+        int current = index.blockOf(next);
+        int blocks = Math.min(AHEAD_BLOCKS, current - index.blockOf(from));
+        if (blocks > 0
+                && cache.find(this, current) instanceof PackedBlock sample
+                && cache.hasRoomFor(blocks * sample.memoryBytes())
+                && isReadingAhead.compareAndSet(false, true)) {
+            int end = Math.min(index.rows().size(), current + 1 + blocks);
+            workers.execute(() -> decode(index, current + 1, end));
+        }
+    }
+
+    private void decode(PackedIndex index, int from, int end) {
+        try {
+            for (int number = from; number < end; number++) {
+                block(index, number);
+            }
+        } catch (WalException unreadable) {
+            // The read that asks for these entries reports it.
+        } finally {
+            isReadingAhead.set(false);
+        }
+    }
+
+    /** As {@link SegmentReads#offsetAtTime}. Append times fall only after a clock was ahead. */
+    long offsetAtTime(long epochMillis) {
+        PackedIndex index = index();
+        List<Row> rows = index.rows();
+        int number = rows.size() - 1;
+        while (number >= 0 && rows.get(number).appendedMillisMin() >= epochMillis) {
+            number--;
+        }
+        if (number < 0) {
+            return rows.isEmpty() ? count : 0;
+        }
+        PackedBlock block = block(index, number);
+        int first = block.count();
+        while (block.appendedMillis(first - 1) >= epochMillis) {
+            first--;
+        }
+        if (first < block.count()) {
+            return block.offset(first);
+        }
+        return number + 1 < rows.size() ? rows.get(number + 1).firstOffset() : count;
+    }
+
+    /** The first entry from an offset on whose timestamp is at least this, or else the count. */
+    long offsetAtTimestamp(long from, long timestampMillis) {
+        PackedIndex index = index();
+        for (int number = index.blockOf(from); number < index.rows().size(); number++) {
+            if (index.rows().get(number).timestampMillisMax() >= timestampMillis) {
+                PackedBlock block = block(index, number);
+                for (int i = block.indexOf(from); i < block.count(); i++) {
+                    if (block.timestampMillis(i) >= timestampMillis) {
+                        return block.offset(i);
+                    }
+                }
+            }
+        }
+        return count;
+    }
+
+    /** The latest timestamp of the entries from an offset on, or -1 if there are none. */
+    long maxTimestamp(long from) {
+        PackedIndex index = index();
+        long latest = -1;
+        for (int number = index.blockOf(from); number < index.rows().size(); number++) {
+            Row row = index.rows().get(number);
+            if (row.firstOffset() >= from) {
+                latest = Math.max(latest, row.timestampMillisMax());
+            } else {
+                PackedBlock block = block(index, number);
+                for (int i = block.indexOf(from); i < block.count(); i++) {
+                    latest = Math.max(latest, block.timestampMillis(i));
+                }
+            }
+        }
+        return latest;
+    }
+
+    private PackedBlock block(PackedIndex index, int number) {
+        var block = (PackedBlock) cache.get(this, number, () -> readBlock(number));
+        requireFirst(index.rows().get(number), block.offset(0));
+        return block;
+    }
+
+    static void requireFirst(Row row, long firstOffset) {
+        if (firstOffset != row.firstOffset()) {
+            throw StoredBlock.damaged(
+                    "expected it to start at offset %d, found %d"
+                            .formatted(row.firstOffset(), firstOffset));
+        }
+    }
+
+    private PackedBlock readBlock(long number) {
+        return PackedBlock.decode(read(wal, stream, number + 1));
+    }
+
+    private PackedIndex index() {
+        return (PackedIndex) cache.get(this, INDEX, this::readIndex);
+    }
+
+    /** A damaged index is rebuilt from the blocks, because this may be the only replica. */
+    private PackedIndex readIndex() {
+        long last = wal.endOffset(stream) - 1;
+        try {
+            return PackedIndex.decode(read(wal, stream, Math.max(0, last)));
+        } catch (WalException refused) {
+            if (!StorageFailures.isDamage(refused) || last < 2) {
+                throw refused;
+            }
+            whenIndexDamaged.run();
+            var rebuilt = new PackedIndex();
+            for (long number = 0; number < last - 1; number++) {
+                rebuilt.add(readBlock(number));
+            }
+            return rebuilt;
+        }
+    }
+
+    private static byte[] copyOf(ByteBuffer stored) {
+        var bytes = new byte[stored.remaining()];
+        stored.get(stored.position(), bytes);
+        return bytes;
+    }
+}
