@@ -128,6 +128,8 @@ import java.util.function.Consumer;
  *     members before its first assignment
  * @param initialFeatureLevel the highest feature level at which a cluster that this node creates
  *     starts; 0 for the newest
+ * @param compressionRate the maximum number of bytes per second that this node compresses in sealed
+ *     segments, or eight times as many while nothing is appended; 0 turns compression off
  */
 public record NodeOptions(
         int nodeId,
@@ -179,7 +181,8 @@ public record NodeOptions(
         String raftTls,
         boolean bootstrap,
         long kafkaRebalanceDelayMillis,
-        int initialFeatureLevel) {
+        int initialFeatureLevel,
+        long compressionRate) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -231,6 +234,7 @@ public record NodeOptions(
         OptionRules.checkKafkaAdvertise(kafkaAdvertise);
         OptionRules.checkZone(zone);
         REBALANCE_RATE.check(rebalanceRate);
+        NodeOption.COMPRESSION_RATE.check(compressionRate);
         raftTls = raftTls.strip().toLowerCase(Locale.ROOT);
         OptionRules.checkRaftTls(raftTls, tlsCert);
     }
@@ -335,7 +339,8 @@ public record NodeOptions(
                 raftTls,
                 bootstrap,
                 (long) KAFKA_REBALANCE_DELAY_MILLIS.byDefault(),
-                (int) NodeOption.INITIAL_FEATURE_LEVEL.byDefault());
+                (int) NodeOption.INITIAL_FEATURE_LEVEL.byDefault(),
+                (long) NodeOption.COMPRESSION_RATE.byDefault());
     }
 
     /** Creates options in which everything after {@code storage} has its default value. */
@@ -641,5 +646,6 @@ public record NodeOptions(
         public boolean bootstrap;
         public long kafkaRebalanceDelayMillis;
         public int initialFeatureLevel;
+        public long compressionRate;
     }
 }

@@ -11,6 +11,7 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.Rebalancer;
 import io.walrus.node.replica.ReplicaMonitor;
 import io.walrus.node.replica.Replication;
+import io.walrus.node.replica.SegmentPacker;
 import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.routing.RoutingOptions;
@@ -51,13 +52,14 @@ public final class Maintenance {
             RemovedSegments removed,
             RetentionMonitor retention) {}
 
-    /** The parts that keep the replicas complete and well placed. */
+    /** The parts that keep the replicas complete, well placed and compressed. */
     public record Copies(
             Replication replication,
             ReplicaMonitor monitor,
             UnreplicatedSegments unreplicated,
             CursorRepair cursors,
-            Rebalancer rebalancer) {}
+            Rebalancer rebalancer,
+            SegmentPacker packer) {}
 
     /** The parts in which requests wait. */
     public record Requests(
@@ -131,6 +133,7 @@ public final class Maintenance {
         slowTicks.add(requests.appends().hangTicker());
         slowTicks.add(stalls.ticker());
         slowTicks.add(copies.cursors().ticker());
+        slowTicks.add(copies.packer().ticker());
 
         monitors.add(always(this::checkDue));
     }
@@ -183,6 +186,7 @@ public final class Maintenance {
         copies.unreplicated().onChange(change);
         copies.monitor().onChange(change);
         copies.rebalancer().onChange(change);
+        copies.packer().onChange(change);
         requests.appends().onChange(change);
     }
 
@@ -261,6 +265,7 @@ public final class Maintenance {
         requests.coordinators().stop();
         monitors.forEach(Ticker::stop);
         copies.rebalancer().stop();
+        copies.packer().stop();
         copies.cursors().stop();
         copies.replication().stop();
     }

@@ -289,6 +289,20 @@ public enum NodeOption {
                                     + " segments; 0 turns rebalancing off")
                     .range("rebalance rate", 0, Long.MAX_VALUE, "0 (off) or more bytes per second")
                     .flag("SIZE", "--rebalance-rate")),
+    COMPRESSION_RATE(
+            row(
+                            "compressionRate",
+                            Kind.BYTES,
+                            32L << 20,
+                            "Maximum amount of sealed data per second that this node compresses, or"
+                                    + " eight times as much while nothing is appended; 0 turns"
+                                    + " compression off")
+                    .range(
+                            "compression rate",
+                            0,
+                            Long.MAX_VALUE,
+                            "0 (off) or more bytes per second")
+                    .flag("SIZE", "--compression-rate")),
     SEGMENT_ENTRIES_MAX(
             row(
                             "segmentEntriesMax",

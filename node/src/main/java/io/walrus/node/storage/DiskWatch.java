@@ -77,7 +77,17 @@ public final class DiskWatch {
 
     /** Whether the last probe found enough free space that a few writes do not fill it again. */
     public boolean hasRoomToSpare() {
-        return freeBytes >= 2 * FULL_BELOW_BYTES;
+        return hasRoomFor(0);
+    }
+
+    /** Whether that would still be true after writing this many bytes. */
+    public boolean hasRoomFor(long bytes) {
+        return freeBytes - bytes >= 2 * FULL_BELOW_BYTES;
+    }
+
+    /** Whether any probe has measured the free space. */
+    public boolean hasProbed() {
+        return freeBytes != Long.MAX_VALUE;
     }
 
     /** Adds a listener that runs after the fault has changed, on any thread. It must not block. */

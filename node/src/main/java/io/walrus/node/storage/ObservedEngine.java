@@ -10,6 +10,7 @@ final class ObservedEngine implements WalObserver {
     private final StorageObserver observer;
     private final DiskWatch disk;
     private final LongConsumer writtenBytes;
+    private volatile boolean hasAppended;
 
     ObservedEngine(StorageObserver observer, DiskWatch disk, LongConsumer writtenBytes) {
         this.disk = disk;
@@ -21,6 +22,16 @@ final class ObservedEngine implements WalObserver {
     public void appended(String topic, int entries, long bytes) {
         disk.writing();
         writtenBytes.accept(bytes);
+        if (!hasAppended && topic.startsWith(SegmentStreams.WRITTEN_PREFIX)) {
+            hasAppended = true;
+        }
+    }
+
+    /** Whether a segment has got entries since the previous call. */
+    boolean takeHasAppended() {
+        boolean result = hasAppended;
+        hasAppended = false;
+        return result;
     }
 
     @Override

@@ -17,10 +17,7 @@ public record PackOptions(
         double ratioMax,
         boolean usesZstd) {
 
-    /** The default of {@link #bytesPerSecond}. */
-    public static final long BYTES_PER_SECOND = 32 << 20;
-
-    public static final PackOptions DEFAULTS = at(BYTES_PER_SECOND);
+    public static final PackOptions DEFAULTS = at(32 << 20);
 
     /** The defaults, with another rate. */
     public static PackOptions at(long bytesPerSecond) {

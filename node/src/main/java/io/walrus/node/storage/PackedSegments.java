@@ -39,6 +39,9 @@ public final class PackedSegments {
     private final Map<StoredSegment, PackedSegment> sealed = new ConcurrentHashMap<>();
     private final Map<StoredSegment, PackedWriter> writers = new ConcurrentHashMap<>();
 
+    /** The segments that a {@link PackJob} has given up. */
+    private final Set<StoredSegment> leftAlone = ConcurrentHashMap.newKeySet();
+
     /** Blocks while it reads the header of each packed stream, and cleans up after a crash. */
     PackedSegments(
             Wal wal,
@@ -195,6 +198,9 @@ public final class PackedSegments {
         try {
             for (long number = fromBlock; number < end; number++) {
                 StoredBlock block = PackedSegment.read(wal, packedStreamOf(segment), number);
+                if (number == end - 1) {
+                    block.require(StoredBlock.INDEX);
+                }
                 byte[] sent = (acceptsZstd ? block : block.in(BlockCodec.DEFLATE)).bytes();
                 bytes += sent.length;
                 if (bytes > bytesMax && !blocks.isEmpty()) {
@@ -320,6 +326,14 @@ public final class PackedSegments {
         return segment.generation() == 0 && wal.exists(streamOf(segment));
     }
 
+    void leaveAlone(StoredSegment segment) {
+        leftAlone.add(segment);
+    }
+
+    boolean isLeftAlone(StoredSegment segment) {
+        return leftAlone.contains(segment);
+    }
+
     void deleteOriginal(StoredSegment segment) {
         if (hasOriginal(segment)) {
             HeldStreams.delete(wal, List.of(streamOf(segment)));
@@ -341,6 +355,7 @@ public final class PackedSegments {
         }
         HeldStreams.delete(wal, List.of(packedStreamOf(segment)));
         sealed.remove(segment);
+        leftAlone.remove(segment);
     }
 
     /** Deletes all streams of these topics. */
@@ -348,6 +363,7 @@ public final class PackedSegments {
         closeWriters(topics);
         HeldStreams.delete(wal, topics);
         sealed.keySet().removeIf(segment -> topics.contains(segment.topic()));
+        leftAlone.removeIf(segment -> topics.contains(segment.topic()));
     }
 
     private void closeWriters(Set<StoredTopic> topics) {

@@ -8,6 +8,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.RecoveryReport;
@@ -59,6 +60,7 @@ public final class SegmentStore {
     private volatile Consumer<StoredSegment> whenDamaged = segment -> {};
 
     private Wal wal;
+    private ObservedEngine events;
     private Executor workers;
     private SegmentWriters writers;
     private CursorLogs cursors;
@@ -123,13 +125,14 @@ public final class SegmentStore {
                 options.fsync() instanceof FsyncPolicy.None
                         ? new GradualSync(() -> wal.sync(), workers)::written
                         : bytes -> {};
+        this.events = new ObservedEngine(observer, disk, written);
         this.wal =
                 engine.apply(
                         WalOptions.in(options.dir())
                                 .fsync(options.fsync())
                                 .backend(options.backend())
                                 .reserve(CURSOR_RESERVE_BYTES, SegmentStreams.CURSOR_PREFIX)
-                                .observer(new ObservedEngine(observer, disk, written))
+                                .observer(events)
                                 .entryBytesMax(ENTRY_BYTES_MAX + EntryHeader.BYTES_MAX)
                                 .topicNameLengthMax(SegmentStreams.NAME_LENGTH_MAX));
 
@@ -234,6 +237,36 @@ public final class SegmentStore {
     /** The segments that are compressed or compacted. */
     public PackedSegments packed() {
         return packed;
+    }
+
+    public PackOptions packOptions() {
+        return options.packing();
+    }
+
+    /** Whether a {@link #packJob} has anything to do for a segment that is sealed at this count. */
+    public boolean mayPack(StoredSegment segment, long count) {
+        if (!packed.hasOriginal(segment)) {
+            return false;
+        }
+        return packed.isPacked(segment)
+                || (!packed.isLeftAlone(segment)
+                        && packed.storedBytes(segment) >= options.packing().segmentBytesMin()
+                        && replicas.count(segment) >= count
+                        && !replicas.isDamaged(segment));
+    }
+
+    /**
+     * Prepares to pack the first {@code count} entries of a segment that is sealed here.
+     *
+     * @param memory the job resizes it, and the caller closes it
+     */
+    public PackJob packJob(StoredSegment segment, long count, Reservation memory) {
+        return new PackJob(wal, packed, replicas, options.packing(), segment, count, memory);
+    }
+
+    /** Whether this node has stored entries, as leader or replica, since the previous call. */
+    public boolean takeHasAppended() {
+        return events.takeHasAppended();
     }
 
     /** The stored positions of the shared cursors. */

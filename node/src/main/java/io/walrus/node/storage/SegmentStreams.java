@@ -25,7 +25,9 @@ final class SegmentStreams {
     /** Start of the names of cursor logs. */
     static final String CURSOR_PREFIX = "c.";
 
-    private static final String WRITTEN_PREFIX = "e.";
+    /** Start of the names of segments as they were written. */
+    static final String WRITTEN_PREFIX = "e.";
+
     private static final String PACKED_PREFIX = "p.";
     private static final String MARKER_PREFIX = "r.";
 

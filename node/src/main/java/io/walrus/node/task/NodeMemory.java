@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *       times their decompressed size. Batches wait before they are decompressed.
  *   <li>{@code unparsed} (2/16): The last socket read of each waiting connection, up to 64 KiB. A
  *       further connection that would have to wait gets {@code BUSY} and is closed.
- *   <li>{@code read_ahead} (2/16): Entries that groups read ahead. Groups stop reading ahead.
+ *   <li>{@code read_ahead} (2/16): Entries that are read ahead, and blocks of compressed segments
+ *       that are cached or being written. Reading ahead and caching stop.
  *   <li>{@code peers} (1/16): Requests from other nodes. They are served one socket read or frame
  *       at a time.
  *   <li>{@code replication} (1/16): Writes to other replicas. Each replica is sent one write at a
@@ -72,7 +73,7 @@ public final class NodeMemory {
          * fields of a Kafka Produce, if the shares for requests have no room for them.
          */
         REPLIES(4),
-        /** Entries that groups have read before a worker asked for them. */
+        /** Entries that were read before anybody asked for them, and uncompressed blocks. */
         READ_AHEAD(2),
         /** Requests of other nodes, and the replies to them. */
         PEERS(1),

@@ -35,6 +35,7 @@ import io.walrus.node.security.SecurityFiles;
 import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.storage.LeasedWrites;
 import io.walrus.node.storage.LogDirectory;
+import io.walrus.node.storage.PackOptions;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StorageOptions;
 import io.walrus.node.storage.StorageVerticle;
@@ -212,7 +213,8 @@ public final class NodeWiring {
                                 options.segmentEntriesMax(),
                                 options.segmentBytesMax(),
                                 options.storageWorkers(),
-                                OptionRules.parseStorage(options.storage())),
+                                OptionRules.parseStorage(options.storage()),
+                                PackOptions.at(options.compressionRate())),
                         leasedWrites,
                         segment -> console.timed(plane.rollOver(segment)),
                         console.storageObserver(),

@@ -1,5 +1,6 @@
 package io.walrus.node.kafka.api;
 
+import io.walrus.node.storage.ZstdLibrary;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -11,33 +12,24 @@ import org.apache.kafka.common.record.internal.CompressionType;
  */
 public final class Codecs {
 
-    private record Library(CompressionType type, String className, String artifact) {
-        boolean isMissing() {
-            try {
-                Class.forName(className, false, Codecs.class.getClassLoader());
-                return false;
-            } catch (ClassNotFoundException | LinkageError absent) {
-                return true;
-            }
-        }
-    }
+    private record Library(CompressionType type, String artifact, boolean isUsable) {}
 
     private static final List<Library> MISSING =
             List.of(
                             new Library(
                                     CompressionType.SNAPPY,
-                                    "org.xerial.snappy.SnappyInputStream",
-                                    "org.xerial.snappy:snappy-java"),
+                                    "org.xerial.snappy:snappy-java",
+                                    exists("org.xerial.snappy.SnappyInputStream")),
                             new Library(
                                     CompressionType.LZ4,
-                                    "net.jpountz.lz4.LZ4Factory",
-                                    "at.yawk.lz4:lz4-java"),
+                                    "at.yawk.lz4:lz4-java",
+                                    exists("net.jpountz.lz4.LZ4Factory")),
                             new Library(
                                     CompressionType.ZSTD,
-                                    "com.github.luben.zstd.ZstdInputStreamNoFinalizer",
-                                    "com.github.luben:zstd-jni"))
+                                    ZstdLibrary.ARTIFACT,
+                                    ZstdLibrary.isUsable()))
                     .stream()
-                    .filter(Library::isMissing)
+                    .filter(library -> !library.isUsable())
                     .toList();
 
     private Codecs() {}
@@ -67,5 +59,14 @@ public final class Codecs {
                                 missing.stream()
                                         .map(Library::artifact)
                                         .collect(Collectors.joining(", "))));
+    }
+
+    private static boolean exists(String className) {
+        try {
+            Class.forName(className, false, Codecs.class.getClassLoader());
+            return true;
+        } catch (ClassNotFoundException | LinkageError absent) {
+            return false;
+        }
     }
 }

@@ -22,6 +22,7 @@ import io.walrus.node.replica.BalanceOptions;
 import io.walrus.node.replica.Rebalancer;
 import io.walrus.node.replica.ReplicaMonitor;
 import io.walrus.node.replica.Replication;
+import io.walrus.node.replica.SegmentPacker;
 import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.retention.NodeSurvey;
 import io.walrus.node.retention.Readers;
@@ -37,6 +38,7 @@ import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.segment.SegmentOpener;
 import io.walrus.node.segment.SegmentReconciler;
+import io.walrus.node.storage.PackReport;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
@@ -83,6 +85,7 @@ public final class DataPlaneWiring {
     private final CommittedOffsets committedOffsets;
     private final NodeSurvey survey;
     private final Rebalancer rebalancer;
+    private final SegmentPacker packer;
     private final RequestHandlers handlers;
     private final Router router;
     private final DataPlane dataPlane;
@@ -199,6 +202,10 @@ public final class DataPlaneWiring {
                         survey::disks,
                         scheduler,
                         balance);
+        store.packed().chargeTo(memory.budget(NodeMemory.Use.READ_AHEAD));
+        this.packer =
+                new SegmentPacker(
+                        self, metadata, store, scheduler, memory.budget(NodeMemory.Use.READ_AHEAD));
         var removal = new SegmentRemoval(metadata, appends::saveProducersBefore, scheduler);
         var retention =
                 new RetentionMonitor(
@@ -275,7 +282,8 @@ public final class DataPlaneWiring {
                                 replicaMonitor,
                                 new UnreplicatedSegments(self, metadata, store, rollover),
                                 new CursorRepair(metadata, store.cursors(), dataPlane),
-                                rebalancer),
+                                rebalancer,
+                                packer),
                         new Maintenance.Requests(appends, waiters, cursors, groups, coordinators));
 
         store.whenDamaged(replicaMonitor::onDamage);
@@ -334,6 +342,11 @@ public final class DataPlaneWiring {
     /** This node's progress in rebalancing. */
     public RebalanceReport rebalancing() {
         return rebalancer.report();
+    }
+
+    /** What this node has compressed. */
+    public PackReport packing() {
+        return packer.report();
     }
 
     public CoordinatorRuntime coordinators() {
