@@ -73,6 +73,7 @@ final class ClusterHealthCommand implements Callable<Integer> {
         var text = new StringBuilder();
         verdict.reasons()
                 .forEach(reason -> text.append(reason.code() + ": " + reason.message() + "\n"));
+        verdict.notes().forEach(note -> text.append("Note: " + note + "\n"));
         if (!verdict.partlyChecked().isEmpty()) {
             text.append(
                     "Note: nodes %s run an earlier release, which does not report a failed log, damage or the state of groups.\n"
@@ -115,6 +116,9 @@ final class ClusterHealthCommand implements Callable<Integer> {
             json.put("partly_checked", verdict.partlyChecked());
         }
         verdict.levels().ifPresent(levels -> json.put("feature_level", levels.json()));
+        if (!verdict.notes().isEmpty()) {
+            json.put("notes", verdict.notes());
+        }
         if (!health.warnings().isEmpty()) {
             json.put("warnings", health.warnings());
         }

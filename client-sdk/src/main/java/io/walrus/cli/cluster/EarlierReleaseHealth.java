@@ -66,7 +66,7 @@ final class EarlierReleaseHealth {
                 answering.stream().map(NodeAnswer::id).toList(),
                 topics.size(),
                 visible,
-                Optional.empty());
+                Optional.empty(), List.of());
     }
 
     private void checkLeader(ClusterView cluster, List<NodeAnswer> answering) {

@@ -15,13 +15,15 @@ import java.util.stream.Stream;
  *
  * @param partlyChecked the nodes that run an earlier release, which does not report all faults
  * @param levels empty if the node runs an earlier release or is not serving
+ * @param notes what an operator should know, although it does not affect the verdict
  */
 record HealthVerdict(
         List<Reason> reasons,
         List<Integer> partlyChecked,
         int topics,
         int partitions,
-        Optional<FeatureLevels> levels) {
+        Optional<FeatureLevels> levels,
+        List<String> notes) {
 
     /**
      * One reason for which the cluster is not healthy.
@@ -81,7 +83,8 @@ record HealthVerdict(
                         json.getInteger("topics"),
                         json.getInteger("partitions"),
                         Optional.ofNullable(json.getJsonObject("feature_level"))
-                                .map(FeatureLevels::new)));
+                                .map(FeatureLevels::new),
+ json.getJsonArray("notes", new JsonArray()).stream().map(String::valueOf).toList()));
     }
 
     /** The worst verdict among the reasons. */
@@ -110,6 +113,6 @@ record HealthVerdict(
                 partlyChecked,
                 topics,
                 partitions,
-                levels);
+                levels, notes);
     }
 }

@@ -1,5 +1,8 @@
 package io.walrus.node.observe;
 
+import java.util.function.Predicate;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.metadata.TopicMetadata;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
@@ -18,13 +21,17 @@ import java.util.TreeMap;
  *
  * @param supported the highest level that each member supports; 0 if it is not known
  * @param waiting the background work that needs a higher level
+ * @param awaitingOptIn the topics whose policy {@code compact} an operator has yet to confirm
  */
 public record UpgradeStatus(
-        int current, SortedMap<Integer, Integer> supported, List<String> waiting) {
+        int current, SortedMap<Integer, Integer> supported, List<String> waiting, List<String> awaitingOptIn) {
 
     /** The status according to a node that is not serving. */
     static final UpgradeStatus UNKNOWN =
-            new UpgradeStatus(0, Collections.emptySortedMap(), List.of());
+            new UpgradeStatus(0, Collections.emptySortedMap(), List.of(), List.of());
+
+    private static final int NAMED_TOPICS_MAX = 20;
+    private static final long NOTABLE_SEGMENT_BYTES = 1 << 20;
 
     private record Level(int number, String release, String enables) {}
 
@@ -61,7 +68,13 @@ public record UpgradeStatus(
             supported.put(node.id(), node.featureLevel());
             waiting.addAll(node.waitingForUpgrade());
         }
-        return new UpgradeStatus(view.featureLevel(), supported, List.copyOf(waiting));
+        List<String> awaitingOptIn =
+                ClientTopics.of(view)
+                        .filter(topic -> TopicSettings.awaitsOptIn(topic.settings()))
+                        .map(TopicMetadata::name)
+                        .toList();
+        return new UpgradeStatus(
+                view.featureLevel(), supported, List.copyOf(waiting), awaitingOptIn);
     }
 
     private static List<String> waitingIn(ClusterMetadata view) {
@@ -72,7 +85,48 @@ public record UpgradeStatus(
         if (FeatureLevel.isBatchingDue(view)) {
             waiting.add("batching the work for many topics (level 7)");
         }
+        if (view.featureLevel() < FeatureLevel.RECOVERY) {
+            if (ClientTopics.partitions(view).anyMatch(UpgradeStatus::isWorthCompressing)) {
+                waiting.add("compressing sealed segments (level 9)");
+            }
+            if (ClientTopics.of(view)
+                    .anyMatch(topic -> TopicSettings.isCompactionEnabled(topic.settings()))) {
+                waiting.add("compacting topics (level 9)");
+            }
+        }
         return waiting;
+    }
+
+    private static boolean isWorthCompressing(TopicMetadata partition) {
+        return TopicSettings.isCompressionEnabled(partition.settings())
+                && partition.segments().stream()
+                        .flatMap(segment -> segment.size().stream())
+                        .anyMatch(size -> size.bytes() >= NOTABLE_SEGMENT_BYTES);
+    }
+
+    /**
+     * Returns what an operator should know besides the verdict.
+     *
+     * @param visible whether the client may know of a topic
+     */
+    List<String> notes(Predicate<String> visible) {
+        List<String> topics = awaitingOptIn.stream().filter(visible).toList();
+        if (topics.isEmpty()) {
+            return List.of();
+        }
+        boolean isOne = topics.size() == 1;
+        String names =
+                String.join(", ", topics.subList(0, Math.min(topics.size(), NAMED_TOPICS_MAX)))
+                        + (topics.size() > NAMED_TOPICS_MAX
+                                ? " and %d more".formatted(topics.size() - NAMED_TOPICS_MAX)
+                                : "");
+        return List.of(
+                "%s %s got cleanup.policy=compact from an earlier release, and still %s every record. To turn compaction on, run 'walrus topic config %s --compact'."
+                        .formatted(
+                                isOne ? "Topic" : "Topics",
+                                names,
+                                isOne ? "keeps" : "keep",
+                                isOne ? names : "TOPIC"));
     }
 
     private static boolean hasLostSegment(ClusterMetadata view) {

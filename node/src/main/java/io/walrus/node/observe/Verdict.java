@@ -149,6 +149,10 @@ public record Verdict(
                         .put("reasons", rows)
                         .put("checked_by", node)
                         .put("partly_checked", new JsonArray(partlyChecked));
+        List<String> notes = upgrade.notes(visible);
+        if (!notes.isEmpty()) {
+            json.put("notes", new JsonArray(notes));
+        }
         return upgrade.current() == 0 ? json : json.put("feature_level", upgrade.toJson());
     }
 }

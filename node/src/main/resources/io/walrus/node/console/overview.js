@@ -60,7 +60,7 @@ const healthPoller = new Poller(() => api('health'), health => {
   levels = health.feature_level;
   const [mood, sign, sentence] = VERDICTS[health.verdict];
   const unchecked = health.partly_checked.length === 0 ? '' : ` Some nodes (${health.partly_checked.join(', ')}) run an earlier release, which does not report all faults.`;
-  say(mood, sign, sentence + unchecked, causesFirst(reasons).map(reason => reason.message));
+  say(mood, sign, sentence + unchecked, [...causesFirst(reasons).map(reason => reason.message), ...health.notes ?? []]);
   draw();
 }, error => say('bad', '✕', `${error.message} This page shows the last known state and will reconnect automatically.`, []), HEALTH_MILLIS);
 
