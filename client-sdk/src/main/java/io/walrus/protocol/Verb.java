@@ -450,6 +450,29 @@ public enum Verb {
             "CONFIG <topic> <settings>",
             in -> ConfigCommand.parse(in.name(), in.text()),
             (config, out) -> out.word(config.text())),
+    USAGE(
+            UsageCommand.class,
+            Effect.NONE,
+            Group.READ_ONLY,
+            Access.ANY_ON_TOPIC,
+            ReplyForm.JSON,
+            "USAGE <topic>",
+            in -> new UsageCommand(in.name())),
+    TIMEIN(
+            TimestampCommand.class,
+            Effect.NONE,
+            Group.READ_ONLY,
+            Access.NODES,
+            ReplyForm.JSON,
+            "TIMEIN <topic> <segment> <generation> <offset> <epochMillis>",
+            in ->
+                    new TimestampCommand(
+                            in.name(), in.integer(), in.number(), in.number(), in.number()),
+            (it, out) ->
+                    out.number(it.segment())
+                            .number(it.generation())
+                            .number(it.offset())
+                            .number(it.epochMillis())),
     UPGRADE(
             Command.Upgrade.class,
             Effect.REPEATABLE,

@@ -216,6 +216,9 @@ class RoundTripTest {
                                 new ConfigCommand(
                                         name,
                                         Map.of("cleanup.policy", "compact", "segment.ms", ""))),
+                topic.map(UsageCommand::new),
+                Combinators.combine(topic, segment, offset, offset, offset)
+                        .as(TimestampCommand::new),
                 topic.map(RecordCommand.Commits::new),
                 offset.map(BackupCommand.Catalog::new),
                 topic.map(LossCommand.Missing::new),

@@ -69,6 +69,12 @@ final class ClusterNodesCommand implements Runnable {
         optional.put(
                 "RAFT TLS",
                 node -> Optional.ofNullable(node.raftTls()).map(isOn -> isOn ? "yes" : "no"));
+        optional.put(
+                "UNCOMPRESSED",
+                node ->
+                        Optional.ofNullable(node.logicalBytes())
+                                .filter(bytes -> !bytes.equals(node.storedBytes()))
+                                .map(ByteSize::text));
         optional.values()
                 .removeIf(
                         column ->

@@ -56,6 +56,7 @@ record ClusterView(
             String zone,
             Long partitionsLed,
             Long storedBytes,
+            Long logicalBytes,
             Long freeBytes,
             Boolean raftTls) {
 
@@ -90,6 +91,7 @@ record ClusterView(
                             node.getString("zone"),
                             usage.getLong("partitions_led"),
                             usage.getLong("stored_bytes"),
+                            usage.getLong("logical_bytes"),
                             usage.getLong("free_bytes"),
                             node.getBoolean("raft_tls")));
         }

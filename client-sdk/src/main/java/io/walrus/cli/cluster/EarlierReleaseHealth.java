@@ -66,7 +66,8 @@ final class EarlierReleaseHealth {
                 answering.stream().map(NodeAnswer::id).toList(),
                 topics.size(),
                 visible,
-                Optional.empty(), List.of());
+                Optional.empty(),
+                List.of());
     }
 
     private void checkLeader(ClusterView cluster, List<NodeAnswer> answering) {

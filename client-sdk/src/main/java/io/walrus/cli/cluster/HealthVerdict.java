@@ -84,7 +84,9 @@ record HealthVerdict(
                         json.getInteger("partitions"),
                         Optional.ofNullable(json.getJsonObject("feature_level"))
                                 .map(FeatureLevels::new),
- json.getJsonArray("notes", new JsonArray()).stream().map(String::valueOf).toList()));
+                        json.getJsonArray("notes", new JsonArray()).stream()
+                                .map(String::valueOf)
+                                .toList()));
     }
 
     /** The worst verdict among the reasons. */
@@ -113,6 +115,7 @@ record HealthVerdict(
                 partlyChecked,
                 topics,
                 partitions,
-                levels, notes);
+                levels,
+                notes);
     }
 }

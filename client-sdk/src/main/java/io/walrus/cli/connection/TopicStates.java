@@ -12,12 +12,14 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.UsageCommand;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
@@ -26,6 +28,9 @@ public final class TopicStates {
 
     /** The topic in which nodes store the commits. TOPICS does not list it. */
     public static final String OFFSETS_TOPIC = "__group.0.kafka-offsets";
+
+    /** The key under which {@link #addUsage} puts the sizes. */
+    public static final String USAGE = "usage";
 
     private static final int PIPELINED_MAX = 64;
     private static final String OPEN_ENTRIES = "open_segment_entries";
@@ -152,6 +157,29 @@ public final class TopicStates {
                 });
     }
 
+    /** Puts the reply to USAGE into the state of each partition whose node knows that request. */
+    public static void addUsage(ServerConnection connection, Map<String, JsonObject> states) {
+        pipelined(
+                states.keySet().stream()
+                        .filter(name -> states.get(name).containsKey("compression"))
+                        .toList(),
+                name -> connection.client().send(new UsageCommand(name)).otherwiseEmpty(),
+                (name, reply) -> {
+                    if (reply instanceof Reply.Json json) {
+                        states.get(name).put(USAGE, ServerConnection.json(json));
+                    }
+                });
+    }
+
+    /** The sum of one key of USAGE over some partitions; empty unless it is known for all. */
+    public static OptionalLong usage(Collection<JsonObject> states, String key) {
+        List<JsonObject> sizes =
+                states.stream().map(state -> state.getJsonObject(USAGE, new JsonObject())).toList();
+        return sizes.stream().allMatch(size -> size.getBoolean("complete", false))
+                ? OptionalLong.of(sizes.stream().mapToLong(size -> size.getLong(key)).sum())
+                : OptionalLong.empty();
+    }
+
     /** How many entries some partitions have; with a plus if an open segment's are not known. */
     public static String entries(Collection<JsonObject> states) {
         long entries = 0;
@@ -217,7 +245,7 @@ public final class TopicStates {
     }
 
     /** How many entries the sealed segments of a topic have. */
-    static long sealedEntries(JsonObject state) {
+    public static long sealedEntries(JsonObject state) {
         JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
         long sealed = 0;
         for (String segment : counts.fieldNames()) {

@@ -11,6 +11,7 @@ import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.text.ByteSize;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,9 @@ import java.util.stream.Collectors;
 /** The reply to STATE for a person: a line for each segment. */
 final class StateTable {
 
+    static final String BYTES = "bytes";
+    static final String STORED_BYTES = "stored_bytes";
+
     private static final String REPLICAS = "replicas";
 
     private StateTable() {}
@@ -27,7 +31,8 @@ final class StateTable {
     /**
      * Asks for the topic's state and shows it.
      *
-     * @param isDetailed whether to add the replicas of each segment to a table, and Kafka's groups
+     * @param isDetailed whether to add the replicas and sizes of each segment to a table, and
+     *     Kafka's groups
      */
     static void show(
             WalrusCommand root,
@@ -42,6 +47,9 @@ final class StateTable {
         }
         var partitions = new TopicPartitions(topic, ServerConnection.json(reply));
         Map<String, JsonObject> states = partitions.states(connection);
+        if (isDetailed) {
+            TopicStates.addUsage(connection, states);
+        }
         KafkaGroups kafka =
                 isDetailed
                         ? KafkaGroups.of(connection, partitions, root::note)
@@ -50,6 +58,9 @@ final class StateTable {
             JsonObject json = partitions.state();
             if (partitions.isSeveral()) {
                 json.put("partition_states", new JsonArray(List.copyOf(states.values())));
+            }
+            for (String key : List.of(BYTES, STORED_BYTES)) {
+                TopicStates.usage(states.values(), key).ifPresent(bytes -> json.put(key, bytes));
             }
             root.writeLine(
                     (kafka.isEmpty() ? json : json.put("kafka_groups", kafka.json())).encode());
@@ -71,13 +82,18 @@ final class StateTable {
         if (partitions.get(0).containsKey(REPLICAS)) {
             table.words("REPLICAS").numbers("MISSING");
         }
+        boolean hasSizes = partitions.stream().anyMatch(one -> one.containsKey(TopicStates.USAGE));
+        if (hasSizes) {
+            table.numbers("SIZE").numbers("STORED");
+        }
         for (int k = 0; k < partitions.size(); k++) {
-            addRows(table, isPartitioned ? List.of(k) : List.of(), partitions.get(k));
+            addRows(table, isPartitioned ? List.of(k) : List.of(), partitions.get(k), hasSizes);
         }
         return table.text();
     }
 
-    private static void addRows(TextTable table, List<Object> firstCells, JsonObject state) {
+    private static void addRows(
+            TextTable table, List<Object> firstCells, JsonObject state, boolean hasSizes) {
         JsonObject leaders = state.getJsonObject("segment_leaders", new JsonObject());
         JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
         JsonObject states = state.getJsonObject("segment_states", new JsonObject());
@@ -94,7 +110,20 @@ final class StateTable {
             row.add(leaders.getValue(key));
             row.add(entries(state, counts, segment));
             addReplicas(row, state, key);
+            if (hasSizes) {
+                addSizes(row, state, key);
+            }
             table.row(row.toArray());
+        }
+    }
+
+    private static void addSizes(List<Object> row, JsonObject state, String segment) {
+        JsonObject size =
+                state.getJsonObject(TopicStates.USAGE, new JsonObject())
+                        .getJsonObject("segments", new JsonObject())
+                        .getJsonObject(segment);
+        for (String key : List.of(BYTES, STORED_BYTES)) {
+            row.add(size == null ? null : ByteSize.text(size.getLong(key)));
         }
     }
 

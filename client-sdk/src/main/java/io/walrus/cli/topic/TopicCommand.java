@@ -20,7 +20,6 @@ import picocli.CommandLine.Spec;
             TopicListCommand.class,
             TopicCreateCommand.class,
             TopicDescribeCommand.class,
-            TopicConfigCommand.class,
             TopicPartitionsCommand.class,
             TopicDeleteCommand.class,
             TopicTrimCommand.class,
@@ -30,7 +29,8 @@ import picocli.CommandLine.Spec;
             TopicReplicasCommand.class,
             TopicExportCommand.class,
             TopicImportCommand.class,
-            TopicRetentionCommand.class
+            TopicRetentionCommand.class,
+            TopicConfigCommand.class
         })
 public final class TopicCommand implements Runnable {
 

@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "describe",
         description =
-                "Show a topic's segments with their leaders and entry counts, and the lag of its Kafka consumer groups.",
+                "Show a topic's segments with their leaders, entry counts and sizes, and the lag of its Kafka consumer groups.",
         mixinStandardHelpOptions = true)
 final class TopicDescribeCommand implements Runnable {
 

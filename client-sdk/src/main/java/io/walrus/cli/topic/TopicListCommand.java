@@ -8,10 +8,13 @@ import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.text.ByteSize;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -23,7 +26,8 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic list}. */
 @CommandLine.Command(
         name = "list",
-        description = "List all topics with their leaders and entry counts.",
+        description =
+                "List all topics with their leaders and entry counts, and their sizes once any is compressed.",
         mixinStandardHelpOptions = true)
 final class TopicListCommand implements Runnable {
 
@@ -78,15 +82,42 @@ final class TopicListCommand implements Runnable {
         if (isPartitioned) {
             table.numbers("PARTITIONS");
         }
+        boolean isCompressed = addUsage(connection, states);
+        if (isCompressed) {
+            table.numbers("SIZE").numbers("STORED");
+        }
         topics.forEach(
                 (name, partitions) -> {
                     List<Object> row = row(name, List.copyOf(partitions.values()), isReplicated);
                     if (isPartitioned) {
                         row.add(partitions.size());
                     }
+                    if (isCompressed) {
+                        row.add(size(partitions.values(), StateTable.BYTES));
+                        row.add(size(partitions.values(), StateTable.STORED_BYTES));
+                    }
                     table.row(row.toArray());
                 });
         return table.text();
+    }
+
+    /** Returns whether any partition is compressed, which needs a sealed segment. */
+    private static boolean addUsage(ServerConnection connection, Map<String, JsonObject> states) {
+        if (states.values().stream().anyMatch(state -> TopicStates.sealedEntries(state) > 0)) {
+            TopicStates.addUsage(connection, states);
+        }
+        return states.values().stream()
+                .map(state -> state.getJsonObject(TopicStates.USAGE))
+                .filter(Objects::nonNull)
+                .anyMatch(
+                        size ->
+                                !size.getLong(StateTable.BYTES)
+                                        .equals(size.getLong(StateTable.STORED_BYTES)));
+    }
+
+    private static String size(Collection<JsonObject> states, String key) {
+        OptionalLong bytes = TopicStates.usage(states, key);
+        return bytes.isPresent() ? ByteSize.text(bytes.getAsLong()) : null;
     }
 
     private static List<Object> row(String name, List<JsonObject> states, boolean isReplicated) {
@@ -117,6 +148,10 @@ final class TopicListCommand implements Runnable {
 
     /** Null if the server does not say. */
     private static Integer segments(JsonObject state) {
+        if (state.containsKey("compacted_segments")) {
+            // Compaction merges segments, so their numbers have gaps.
+            return state.getJsonObject("segment_leaders").size();
+        }
         Integer last = state.getInteger("current_segment");
         return last == null ? null : last - state.getInteger("first_segment", 1) + 1;
     }

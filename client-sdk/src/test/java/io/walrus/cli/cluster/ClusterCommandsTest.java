@@ -221,6 +221,7 @@ class ClusterCommandsTest extends CliAtServer {
                                         null,
                                         null,
                                         null,
+                                        null,
                                         null)
                                 .reachableAddress())
                 .isEqualTo("10.1.2.3:8080");
@@ -228,6 +229,7 @@ class ClusterCommandsTest extends CliAtServer {
                         new ClusterView.Node(
                                         "10.1.2.3:6000",
                                         "10.9.9.9:8080",
+                                        null,
                                         null,
                                         null,
                                         null,

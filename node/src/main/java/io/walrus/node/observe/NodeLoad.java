@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeLoad(
         @Nullable Long storedBytes,
+        @Nullable Long logicalBytes,
         @Nullable Long freeBytes,
         @Nullable Long pendingBytes,
         @Nullable Long pendingLeaders,
@@ -26,6 +27,7 @@ public record NodeLoad(
         RebalanceReport rebalancing = status.rebalancing();
         return new NodeLoad(
                 disk.map(DiskUsage::storedBytes).orElse(null),
+                disk.map(DiskUsage::logicalBytes).orElse(null),
                 disk.map(DiskUsage::freeBytes).orElse(null),
                 rebalancing.pendingBytes(),
                 rebalancing.pendingLeaders(),
@@ -42,6 +44,7 @@ public record NodeLoad(
         JsonObject rebalance = metrics.getJsonObject("rebalance", new JsonObject());
         return new NodeLoad(
                 metrics.getLong("stored_bytes"),
+                metrics.getLong("logical_bytes", metrics.getLong("stored_bytes")),
                 metrics.getLong("disk_free_bytes"),
                 rebalance.getLong("pending_bytes"),
                 rebalance.getLong("pending_leaders"),

@@ -37,6 +37,7 @@ final class NodePages {
                 .thenApply(
                         load ->
                                 row.put("storedBytes", load.storedBytes())
+                                        .put("logicalBytes", load.logicalBytes())
                                         .put("freeBytes", load.freeBytes())
                                         .put("pendingBytes", load.pendingBytes())
                                         .put("pendingLeaders", load.pendingLeaders())

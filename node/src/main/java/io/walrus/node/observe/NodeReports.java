@@ -168,6 +168,8 @@ public final class NodeReports {
                 .put("segment", topic.beginning().segment())
                 .put("offset", topic.beginning().offset());
         topic.settings().forEach(state.putObject("settings")::put);
+        state.put(
+                "compression", TopicSettings.isCompressionEnabled(topic.settings()) ? "on" : "off");
         if (TopicSettings.isCompacted(topic.settings())) {
             state.put(
                     "compaction",

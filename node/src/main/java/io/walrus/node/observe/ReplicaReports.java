@@ -120,6 +120,7 @@ public final class ReplicaReports {
             DiskUsage disk = disks.get(id);
             if (disk != null) {
                 node.put("stored_bytes", disk.storedBytes()).put("free_bytes", disk.freeBytes());
+                node.put("logical_bytes", disk.logicalBytes());
             }
         }
     }

@@ -6,7 +6,9 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.storage.Usage;
 import io.walrus.protocol.ReadableEntries;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -72,7 +74,11 @@ public final class TopicPages {
         ObjectNode row = reports.brief(topic);
         row.put("id", topic.id()).put("reads", topic.reads().word());
         row.put("hasOwnRetention", topic.retention().isPresent());
-        topic.settings().forEach(row.putObject("settings")::put);
+        ObjectNode settings = row.putObject("settings");
+        topic.settings().forEach(settings::put);
+        settings.remove(TopicSettings.COMPACTION_ENABLED);
+        row.put("awaitsOptIn", TopicSettings.awaitsOptIn(topic.settings()));
+        row.put("isCompressed", TopicSettings.isCompressionEnabled(topic.settings()));
         return summary(topic, row, Listing.PARTITIONS_PER_PAGE_MAX);
     }
 
@@ -82,8 +88,32 @@ public final class TopicPages {
         row.put("retention", view.retentionOf(topic).word());
         row.put("replicas", view.replicasOf(topic));
         row.put("missingReplicas", missingReplicas(partitions));
-        return query.each(Listing.first(max, partitions, topic.name(), query), this::endOf)
-                .thenApply(found -> withEntries(row, partitions, found));
+        row.put("isCompacted", TopicSettings.isCompactionEnabled(topic.settings()));
+        List<TopicMetadata> asked = Listing.first(max, partitions, topic.name(), query);
+        return query.each(asked, this::endOf)
+                .thenCombine(
+                        query.each(asked, this::usageOf),
+                        (ends, sizes) ->
+                                withSizes(
+                                        withEntries(row, partitions, ends),
+                                        partitions.size(),
+                                        sizes));
+    }
+
+    /** The request for the partition's end reports the problem if a node is down. */
+    private CompletionStage<Usage> usageOf(TopicMetadata partition) {
+        return query.call(partition, plane -> plane.usage(StoredTopic.of(partition)))
+                .exceptionally(unknown -> new Usage(Map.of(), false));
+    }
+
+    /** A partial sum would look like a better compression, so it is left out. */
+    private static ObjectNode withSizes(ObjectNode row, int partitions, List<Usage> sizes) {
+        if (sizes.size() < partitions || !sizes.stream().allMatch(Usage::isComplete)) {
+            return row;
+        }
+        Usage.Size total =
+                sizes.stream().map(Usage::total).reduce(Usage.Size.NONE, Usage.Size::plus);
+        return row.put("bytes", total.bytes()).put("storedBytes", total.storedBytes());
     }
 
     /** A partition whose end is unknown counts with its sealed entries. */
@@ -117,7 +147,15 @@ public final class TopicPages {
                 query,
                 view.partitionsOf(topic.name()),
                 ClientTopics::nameOf,
-                (partition, max) -> endOf(partition).thenApply(end -> partition(partition, end)));
+                (partition, max) ->
+                        endOf(partition)
+                                .thenCombine(
+                                        usageOf(partition),
+                                        (end, usage) ->
+                                                withSizes(
+                                                        partition(partition, end),
+                                                        1,
+                                                        List.of(usage))));
     }
 
     private ObjectNode partition(TopicMetadata partition, Optional<Long> end) {

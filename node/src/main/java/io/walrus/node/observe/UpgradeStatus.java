@@ -1,12 +1,11 @@
 package io.walrus.node.observe;
 
-import java.util.function.Predicate;
-import io.walrus.metadata.TopicSettings;
-import io.walrus.metadata.TopicMetadata;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * The cluster's feature level, and how far {@code walrus cluster upgrade} can raise it. None of
@@ -24,7 +24,10 @@ import java.util.TreeMap;
  * @param awaitingOptIn the topics whose policy {@code compact} an operator has yet to confirm
  */
 public record UpgradeStatus(
-        int current, SortedMap<Integer, Integer> supported, List<String> waiting, List<String> awaitingOptIn) {
+        int current,
+        SortedMap<Integer, Integer> supported,
+        List<String> waiting,
+        List<String> awaitingOptIn) {
 
     /** The status according to a node that is not serving. */
     static final UpgradeStatus UNKNOWN =

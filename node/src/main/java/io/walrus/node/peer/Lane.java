@@ -36,7 +36,7 @@ public enum Lane {
     public static Lane of(Command request) {
         Command command = request.unpinned();
         return switch (command.verb()) {
-            case FETCH, READ, READT, READR, READX, FIND, PLACEIN, DUMP, DIGEST -> DIRECT;
+            case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
             case OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD -> DIRECT;
             case WAIT -> ((Command.Wait) command).isAtSharedCursor() ? PARTITION : DIRECT;
             case EXCESS -> RETENTION;

@@ -9,7 +9,9 @@ import io.walrus.node.commit.KafkaGroupSettings;
 import io.walrus.node.commit.StateRecord;
 import io.walrus.node.group.GroupStatus;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.storage.Usage;
 import io.walrus.node.topic.NewTopic;
 import java.util.List;
 import java.util.Map;
@@ -69,8 +71,15 @@ public interface DataPlane {
     /** Returns the place of the first entry that was appended at or after a time. */
     Future<CursorPosition> placeAt(StoredTopic partition, long epochMillis);
 
+    /** Looks up a record timestamp from an offset on; empty if the segment has no index. */
+    Future<Optional<IndexedTimestamp>> timestampIn(
+            StoredSegment segment, long offset, long epochMillis);
+
     /** Returns the place of the shared cursor. */
     Future<CursorPosition> sharedCursor(StoredTopic partition);
+
+    /** Returns the logical and the stored size of one replica. */
+    Future<Usage> usage(StoredTopic partition);
 
     /** Removes the entries before a topic offset. */
     Future<Void> trim(StoredTopic partition, long topicOffset);

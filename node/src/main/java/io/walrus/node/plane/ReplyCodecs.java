@@ -6,7 +6,9 @@ import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.group.GroupStatus;
+import io.walrus.node.storage.Usage;
 import io.walrus.protocol.Reply;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 
@@ -44,6 +46,29 @@ public final class ReplyCodecs {
     public static final ReplyCodec<Excess> EXCESS =
             ReplyCodec.json(ReplyCodecs::toJson, ReplyCodecs::excessIn);
 
+    /** USAGE. */
+    public static final ReplyCodec<Usage> USAGE =
+            ReplyCodec.json(ReplyCodecs::toJson, ReplyCodecs::usageIn);
+
+    /** TIMEIN. */
+    public static final ReplyCodec<Optional<IndexedTimestamp>> TIMESTAMP =
+            ReplyCodec.json(
+                    found ->
+                            found.map(
+                                            it ->
+                                                    JsonObject.of(
+                                                            "offset",
+                                                            it.offset(),
+                                                            "latest",
+                                                            it.latestMillis()))
+                                    .orElseGet(JsonObject::new),
+                    json ->
+                            Optional.ofNullable(json.getLong("offset"))
+                                    .map(
+                                            offset ->
+                                                    new IndexedTimestamp(
+                                                            offset, json.getLong("latest"))));
+
     /** GROUPS. */
     public static final ReplyCodec<List<String>> NAMES =
             new ReplyCodec<>(
@@ -60,6 +85,28 @@ public final class ReplyCodecs {
                     count -> JsonObject.of("returned", count), json -> json.getLong("returned"));
 
     private ReplyCodecs() {}
+
+    private static JsonObject toJson(Usage usage) {
+        var segments = new JsonObject();
+        usage.segments().forEach((number, size) -> segments.put(number.toString(), toJson(size)));
+        return toJson(usage.total()).put("complete", usage.isComplete()).put("segments", segments);
+    }
+
+    private static JsonObject toJson(Usage.Size size) {
+        return JsonObject.of("bytes", size.bytes(), "stored_bytes", size.storedBytes());
+    }
+
+    private static Usage usageIn(JsonObject json) {
+        var sizes = new HashMap<Integer, Usage.Size>();
+        JsonObject segments = json.getJsonObject("segments");
+        for (String number : segments.fieldNames()) {
+            JsonObject size = segments.getJsonObject(number);
+            sizes.put(
+                    Integer.valueOf(number),
+                    new Usage.Size(size.getLong("bytes"), size.getLong("stored_bytes")));
+        }
+        return new Usage(sizes, json.getBoolean("complete"));
+    }
 
     private static JsonObject toJson(Excess excess) {
         return new JsonObject()

@@ -35,6 +35,7 @@ public final class NodeSurvey {
     private static final String FULL = "disk_full";
     private static final String FAULT = "write_fault";
     private static final String STORED = "stored_bytes";
+    private static final String LOGICAL = "logical_bytes";
     private static final String FREE = "disk_free_bytes";
     private static final String TOTAL = "disk_total_bytes";
 
@@ -110,6 +111,8 @@ public final class NodeSurvey {
                     Map.of(
                             STORED,
                             disk.storedBytes(),
+                            LOGICAL,
+                            disk.logicalBytes(),
                             FREE,
                             disk.freeBytes(),
                             TOTAL,
@@ -197,7 +200,7 @@ public final class NodeSurvey {
     private void measureDisk() {
         if (isMeasurementDue() && isMeasuring.compareAndSet(false, true)) {
             var unused =
-                    store.onWorker(ownDisk)
+                    store.onWorker(() -> ownDisk.get().withSaved(store.savedBytes(metadata.view())))
                             .thenAccept(disk -> disks.put(self, disk))
                             .whenComplete((before, failure) -> isMeasuring.set(false));
         }
@@ -258,7 +261,8 @@ public final class NodeSurvey {
                     new DiskUsage(
                             metrics.getLong(STORED),
                             metrics.getLong(FREE),
-                            metrics.getLong(TOTAL)));
+                            metrics.getLong(TOTAL),
+                            metrics.getLong(LOGICAL, metrics.getLong(STORED))));
         }
         Optional<WriteFault> fault = faultIn(metrics);
         others.put(node, fault);

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -12,6 +13,7 @@ import io.walrus.node.commit.KafkaGroupSettings;
 import io.walrus.node.commit.StateRecord;
 import io.walrus.node.group.GroupStatus;
 import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.IndexedTimestamp;
 import io.walrus.node.plane.KafkaGroupCodecs;
 import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
@@ -19,7 +21,9 @@ import io.walrus.node.plane.RecordPage;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.storage.Usage;
 import io.walrus.node.topic.NewTopic;
 import io.walrus.node.topic.TopicAdmin;
 import io.walrus.protocol.Command;
@@ -29,6 +33,8 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TimestampCommand;
+import io.walrus.protocol.UsageCommand;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -119,8 +125,29 @@ public final class RoutedDataPlane implements DataPlane {
     }
 
     @Override
+    public Future<Optional<IndexedTimestamp>> timestampIn(
+            StoredSegment segment, long offset, long epochMillis) {
+        if (metadata.view().featureLevel() < FeatureLevel.RECOVERY) {
+            return Future.succeededFuture(Optional.empty());
+        }
+        var lookUp =
+                new TimestampCommand(
+                        segment.topic().name(),
+                        segment.number(),
+                        segment.generation(),
+                        offset,
+                        epochMillis);
+        return call(segment.topic(), lookUp, ReplyCodecs.TIMESTAMP);
+    }
+
+    @Override
     public Future<CursorPosition> sharedCursor(StoredTopic partition) {
         return call(partition, new RecordCommand.SharedCursor(partition.name()), ReplyCodecs.PLACE);
+    }
+
+    @Override
+    public Future<Usage> usage(StoredTopic partition) {
+        return call(partition, new UsageCommand(partition.name()), ReplyCodecs.USAGE);
     }
 
     @Override

@@ -304,6 +304,24 @@ public final class SegmentStore {
         return onWorker(() -> sizes.of(topic, segments, reads::readableCount, writers::isTopicEnd));
     }
 
+    /** How much more disk space the segments here would use without compression. It may block. */
+    public long savedBytes(ClusterMetadata view) {
+        long saved = 0;
+        for (TopicMetadata topic : view.topics().values()) {
+            for (SegmentMetadata known : topic.segments()) {
+                StoredSegment segment = StoredSegment.of(topic, known.number());
+                if (packed().isPacked(segment)) {
+                    saved +=
+                            known.size()
+                                    .or(() -> sizes.of(segment, known.count().orElse(0)))
+                                    .map(size -> size.bytes() - packed().storedBytes(segment))
+                                    .orElse(0L);
+                }
+            }
+        }
+        return saved;
+    }
+
     /**
      * The size to record with a seal at that count; empty if the cluster records none, or the
      * segment cannot be measured here.

@@ -9,10 +9,21 @@ import java.nio.file.Path;
  * @param storedBytes the size of the node's log
  * @param freeBytes how much more the node may write
  * @param totalBytes the size of the file system; 0 if it is unknown
+ * @param logicalBytes the size that the log would have without compression
  */
-public record DiskUsage(long storedBytes, long freeBytes, long totalBytes) {
+public record DiskUsage(long storedBytes, long freeBytes, long totalBytes, long logicalBytes) {
     /** A tenth of a very large disk is more than anyone wants to keep unused. */
     private static final long RESERVE_BYTES_MAX = 20L << 30;
+
+    /** The disk of a node that has compressed nothing. */
+    public DiskUsage(long storedBytes, long freeBytes, long totalBytes) {
+        this(storedBytes, freeBytes, totalBytes, storedBytes);
+    }
+
+    /** Returns this disk, on which compression has saved that many bytes. */
+    public DiskUsage withSaved(long bytes) {
+        return new DiskUsage(storedBytes, freeBytes, totalBytes, storedBytes + bytes);
+    }
 
     /** Measures the file system that holds a directory. This may block. */
     public static DiskUsage of(Path directory, long storedBytes) {

@@ -1,5 +1,6 @@
 package io.walrus.node.verb;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
@@ -37,6 +38,8 @@ import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TimestampCommand;
+import io.walrus.protocol.UsageCommand;
 import io.walrus.protocol.Verb;
 import java.util.HashMap;
 import java.util.Map;
@@ -106,6 +109,7 @@ public final class RequestHandlers {
         on(Command.Find.class, places::find);
         on(Command.PlaceAt.class, places::placeAt);
         on(Command.PlaceIn.class, places::placeIn);
+        on(TimestampCommand.class, new TimestampHandler(store.reads(), reads)::lookUp);
         on(RecordCommand.Read.class, places::readRecords);
         on(PlacedRead.class, places::readPlaced);
 
@@ -166,6 +170,13 @@ public final class RequestHandlers {
         on(Command.Keep.class, keeping::keep);
         on(Command.Excess.class, keeping::excess);
         on(Command.Sizes.class, (topic, it, request) -> sizes.answer(topic, plain(request)));
+        on(
+                UsageCommand.class,
+                (topic, it, request) ->
+                        forwarder.complete(
+                                request,
+                                ReplyCodecs.USAGE,
+                                Future.fromCompletionStage(sizes.usage(topic))));
         var workers = new GroupHandlers(forwarder, metadata, changes, groups, bounds);
         this.longTakes =
                 new LongTakes(

@@ -135,3 +135,7 @@ export function problems(answer) {
 }
 
 export const failure = (error, hasOlderData) => warning(error.message, hasOlderData && ' The last known state is shown.');
+
+/** What a topic keeps, by its retention rule and by compaction. */
+export const kept = topic => !topic.isCompacted ? retention(topic.retention)
+  : topic.retention === 'everything' ? 'latest of each key' : `latest of each key, ${retention(topic.retention)}`;

@@ -1,6 +1,6 @@
 // The segment map: who wrote what, now and at any event that the node remembers.
 import {PagedList} from './lists.js';
-import {byId, clock, count, el, empty, entryCount, fill, link, plural, retention, total} from './look.js';
+import {byId, clock, count, el, empty, entryCount, fill, kept, link, plural, total} from './look.js';
 import {nodeState} from './overview.js';
 import {api, go, params, placeAddress, topicAddress} from './router.js';
 
@@ -124,7 +124,7 @@ class SegmentMap {
     const toggle = el('button', {type: 'button', className: 'toggle', 'data-key': topic.name, 'aria-expanded': String(partitions !== undefined)}, `${count(topic.partitions)} partitions`);
     const cells = partitions || !this.isNow ? [] : topic.openSegments.map((segment, i) => this.cell({name: `${topic.name}@${i}`}, segment, false));
     if (cells.length > 0 && topic.partitions > cells.length) cells.push(el('span', {className: 'more'}, `${count(topic.partitions - cells.length)} more`));
-    const rows = [el('div', {className: 'row'}, el('div', {className: 'name'}, link(topicAddress(topic.name), topic.name), toggle, el('small', {}, totals(topic)), el('small', {}, `keeps ${retention(topic.retention)}`)), el('div', {className: 'cells'}, ...cells))];
+    const rows = [el('div', {className: 'row'}, el('div', {className: 'name'}, link(topicAddress(topic.name), topic.name), toggle, el('small', {}, totals(topic)), el('small', {}, `keeps ${kept(topic)}`)), el('div', {className: 'cells'}, ...cells))];
     rows.push(...(partitions ?? []).map(partition => this.row(partition, at, true)));
     if (partitions?.length > 0 && topic.partitions > partitions.length) {
       rows.push(empty(`The other ${count(topic.partitions - partitions.length)} partitions are listed on the topic's Partitions tab.`));
@@ -141,7 +141,7 @@ class SegmentMap {
     if (first > 1) cells.unshift(el('span', {className: 'more'}, `${count(first - 1)} earlier`));
     const holders = [...new Set(shown.flatMap(segment => segment.replicas))].sort((a, b) => a - b);
     const where = holders.length > 0 ? `on ${nodes(holders)}` : 'not on any node';
-    const about = [totals(topic), where, ...(isPartition ? [] : [`keeps ${retention(topic.retention)}`])];
+    const about = [totals(topic), where, ...(isPartition ? [] : [`keeps ${kept(topic)}`])];
     return el('div', {className: isPartition ? 'row partition' : 'row'}, el('div', {className: 'name'}, isPartition ? topic.name : link(topicAddress(topic.name), topic.name), ...about.map(text => el('small', {}, text))), el('div', {className: 'cells'}, ...cells));
   }
 

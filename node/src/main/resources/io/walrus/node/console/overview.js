@@ -148,6 +148,7 @@ function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
     column('Zone', one => one.zone || '–'),
     {...column('Client address', one => one.clientAddress), className: 'text double'},
     numeric('Partitions led', one => count(one.segmentsLed)),
+    numeric('Size', one => bytes(own(one).logicalBytes)),
     numeric('Stored', one => bytes(own(one).storedBytes)),
     numeric('Disk free', one => bytes(own(one).freeBytes)),
     ...(cluster.nodes.some(one => one.replicatedIndex !== undefined) ? [numeric('Raft index', one => count(one.replicatedIndex))] : []),

@@ -2,7 +2,7 @@
 import {EntryBrowser} from './entries.js';
 import {groupList, kafkaGroupList, partitionLink} from './groups.js';
 import {heading, PagedList, REFRESH_MILLIS} from './lists.js';
-import {badge, column, count, el, empty, facts, failure, fill, link, numeric, problems, retention, tiles, total} from './look.js';
+import {badge, bytes, column, count, el, empty, facts, failure, fill, kept, link, numeric, problems, retention, tiles, total} from './look.js';
 import {segmentList} from './map.js';
 import {nodeName} from './overview.js';
 import {api, params, Poller, topicAddress} from './router.js';
@@ -10,15 +10,20 @@ import {api, params, Poller, topicAddress} from './router.js';
 /** Shows the number of segment replicas that are missing, which is unrelated to the replicas per segment. */
 const missing = row => row.missingReplicas > 0 ? badge(count(row.missingReplicas), 'bad') : '0';
 
+const sizes = [numeric('Size', row => bytes(row.bytes)), numeric('Stored', row => bytes(row.storedBytes))];
+
+const compaction = topic => topic.awaitsOptIn ? `off until you run: walrus topic config ${topic.name} --compact` : topic.isCompacted ? 'on' : 'off';
+
 export const topicList = () => new PagedList({path: 'topics', what: 'topic', none: empty('No topics yet. Create one:', 'walrus topic create events'), columns: [
   column('Topic', topic => link(topicAddress(topic.name), topic.name)),
   numeric('Entries', topic => total(topic, 'entries')),
+  ...sizes,
   numeric('Partitions', topic => count(topic.partitions)),
   numeric('Segments', topic => count(topic.segmentCount)),
   numeric('Groups', topic => topic.groups > 0 ? link(topicAddress(topic.name, {tab: 'groups'}), count(topic.groups)) : '0'),
   numeric('Replicas', topic => count(topic.replicas)),
   numeric('Missing replicas', missing),
-  column('Retention', topic => retention(topic.retention)),
+  column('Retention', kept),
 ]});
 
 export const cursorList = topic => new PagedList({path: 'cursors', values: {topic}, what: 'cursor', hint: 'Search cursors and topics', none: empty('There are no cursors, because there are no topics yet.'), columns: [
@@ -32,6 +37,7 @@ export const cursorList = topic => new PagedList({path: 'cursors', values: {topi
 const partitionList = topic => new PagedList({path: 'partitions', values: {topic}, what: 'partition', none: empty('This topic has no partitions.'), columns: [
   column('Partition', row => partitionLink(row)),
   numeric('Entries', row => total(row, 'entries')),
+  ...sizes,
   numeric('Start offset', row => count(row.start)),
   numeric('End offset', row => count(row.end)),
   numeric('Segments', row => count(row.segmentCount)),
@@ -44,6 +50,7 @@ function settings() {
   const element = el('section');
   return {element, update() {}, stop() {}, onTopic: topic => fill(element, facts([
     ['Retention', `${retention(topic.retention)} (${topic.hasOwnRetention ? 'set for this topic' : 'the cluster\'s default'})`],
+    ['Compression', topic.isCompressed ? 'on' : 'off'], ['Compaction', compaction(topic)],
     ['Replicas', count(topic.replicas)], ['Partitions', count(topic.partitions)], ['Read rule', topic.reads], ['Topic id', topic.id],
     ...Object.entries(topic.settings)]))};
 }
@@ -71,9 +78,10 @@ export function topicPage(name) {
     topic = answer;
     fill(warnings, topic.problemCount > 0 && el('div', {className: 'totals'}, problems(topic)));
     tabs.hidden = body.hidden = false;
-    fill(figures, tiles([[total(topic, 'entries'), topic.entries === 1 && topic.complete ? 'entry' : 'entries'], [count(topic.partitions), topic.partitions === 1 ? 'partition' : 'partitions'],
+    fill(figures, tiles([[total(topic, 'entries'), topic.entries === 1 && topic.complete ? 'entry' : 'entries'],
+      ...(topic.bytes > 0 ? [[bytes(topic.storedBytes), topic.storedBytes < topic.bytes ? `stored, of ${bytes(topic.bytes)}` : 'stored']] : []), [count(topic.partitions), topic.partitions === 1 ? 'partition' : 'partitions'],
       [count(topic.segmentCount), topic.segmentCount === 1 ? 'segment' : 'segments'], [count(topic.replicas), topic.replicas === 1 ? 'replica per segment' : 'replicas per segment'],
-      ...(topic.missingReplicas > 0 ? [[missing(topic), topic.missingReplicas === 1 ? 'missing replica' : 'missing replicas']] : []), [retention(topic.retention), 'retention']]));
+      ...(topic.missingReplicas > 0 ? [[missing(topic), topic.missingReplicas === 1 ? 'missing replica' : 'missing replicas']] : []), [kept(topic), 'retention']]));
     if (view) view.onTopic?.(topic); else showTab();
   }, error => {
     const isGone = error.status === 404;

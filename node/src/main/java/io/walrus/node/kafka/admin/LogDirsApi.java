@@ -23,7 +23,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Answers DescribeLogDirs. A node has one directory, which lists every partition of which the node
- * holds a segment. The size of a partition is that of those segments.
+ * holds a segment. As in Kafka, the size of a partition is the disk space of those segments, after
+ * compression.
  */
 final class LogDirsApi {
 

@@ -9,6 +9,7 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.plane.IndexedTimestamp;
 import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.storage.EntryHeader;
 import io.walrus.node.storage.ReadResult;
@@ -23,21 +24,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Finds the first record whose producer timestamp is at or after a time, or is the latest.
  *
- * <p>Producer timestamps are in no order, so the search reads the entries. It starts at the append
- * time before which no record can be dated that late, and skips the sealed segments whose latest
- * timestamp it remembers from an earlier search. Any thread may call; the lock guards that memory.
+ * <p>Producer timestamps are in no order, so a search visits the segments one by one. The index of
+ * a compressed segment says where to start reading, if at all. Any other segment is scanned, and
+ * skipped in later searches if its latest timestamp is too early. Any thread may call; the lock
+ * guards those remembered timestamps.
  *
- * <p>A lookup of the maximum timestamp scans the partition. A node remembers the result for each
- * sealed segment until it restarts.
- *
- * <p>{@code offsetsForTimes} scans the entries from {@code message.timestamp.after.max.ms} before
- * the given time. It is slower than Kafka's index, and it can miss a native record whose timestamp
- * lies further ahead.
+ * <p>{@code offsetsForTimes} starts {@code message.timestamp.after.max.ms} before the given time,
+ * so it can miss a native record whose timestamp lies further ahead of its append.
  */
 final class TimestampSearch {
 
@@ -80,42 +79,33 @@ final class TimestampSearch {
         return start.thenCompose(
                 place -> {
                     long from =
-                            TopicOffsets.baseOf(partition, place.segment())
-                                            .orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception)
-                                    + place.offset();
-                    var scan =
-                            new Scan(
-                                    partition,
-                                    Math.max(from, TopicOffsets.startOf(partition)),
-                                    end,
-                                    timestampMillis,
-                                    request);
-                    return scan.start();
+                            TopicOffsets.offsetOf(partition, place)
+                                    .orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception);
+                    var search = new Search(partition, from, end, request);
+                    return withMemory(request, () -> search.first(0, timestampMillis));
                 });
     }
 
     /**
-     * Finds the first record with the latest timestamp. One scan finds that timestamp, and the
-     * second continues from the place where the first one met it.
+     * Finds the first record with the latest timestamp.
      *
      * @return empty if no record has a timestamp
      */
     CompletionStage<Optional<Found>> findLatest(
             TopicMetadata partition, long end, KafkaRequest request) {
-        var all =
-                new Scan(partition, TopicOffsets.startOf(partition), end, Long.MAX_VALUE, request);
-        return all.start()
-                .thenCompose(
-                        found ->
-                                found.isPresent() || all.peakMillis < 0
-                                        ? CompletableFuture.completedStage(found)
-                                        : new Scan(
-                                                        partition,
-                                                        all.peakFrom,
-                                                        end,
-                                                        all.peakMillis,
-                                                        request)
-                                                .start());
+        var search = new Search(partition, 0, end, request);
+        return withMemory(
+                request, () -> search.latest(partition.segments().size() - 1, Optional.empty()));
+    }
+
+    /** A read from another node arrives as one reply, which needs memory. */
+    private <T> CompletionStage<T> withMemory(
+            KafkaRequest request, Supplier<CompletionStage<T>> search) {
+        NodeMemory memory = services.memory();
+        return request.awaitMemory(
+                        memory.budget(NodeMemory.Use.REPLIES),
+                        Math.max(READ_BYTES, memory.entryBytesMax()))
+                .thenCompose(reserved -> reserved.closeAfter(search));
     }
 
     private synchronized long rememberedLatest(StoredSegment segment) {
@@ -137,7 +127,156 @@ final class TimestampSearch {
         return negative < 0 ? negative : appendedMillis;
     }
 
-    /** One search, which reads on one thread at a time. */
+    private static boolean reaches(Optional<Found> found, long millis) {
+        return found.filter(record -> record.timestampMillis() >= millis).isPresent();
+    }
+
+    /** One search in the topic offsets {@code [start, end)}. */
+    private final class Search {
+        private final TopicMetadata partition;
+        private final long start;
+        private final long end;
+        private final KafkaRequest request;
+
+        Search(TopicMetadata partition, long start, long end, KafkaRequest request) {
+            this.partition = partition;
+            this.start = Math.max(start, TopicOffsets.startOf(partition));
+            this.end = end;
+            this.request = request;
+        }
+
+        /** Searches the segments from an index on. */
+        CompletionStage<Optional<Found>> first(int fromIndex, long millis) {
+            for (int i = fromIndex; i < partition.segments().size(); i++) {
+                SegmentMetadata segment = partition.segments().get(i);
+                int nextIndex = i + 1;
+                if (mayReach(segment, millis)) {
+                    return lookUp(segment, millis)
+                            .thenCompose(index -> scan(segment, index, millis))
+                            .thenComposeAsync(
+                                    found ->
+                                            reaches(found, millis)
+                                                    ? CompletableFuture.completedStage(found)
+                                                    : first(nextIndex, millis),
+                                    request.eventLoop());
+                }
+            }
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+
+        /** Searches backward from an index, because the newest segment rules out most others. */
+        CompletionStage<Optional<Found>> latest(int fromIndex, Optional<Found> best) {
+            long millis = best.map(Found::timestampMillis).orElse(0L);
+            for (int i = fromIndex; i >= 0; i--) {
+                SegmentMetadata segment = partition.segments().get(i);
+                int nextIndex = i - 1;
+                if (mayReach(segment, millis)) {
+                    return latestIn(segment, millis)
+                            .thenComposeAsync(
+                                    found ->
+                                            latest(
+                                                    nextIndex,
+                                                    reaches(found, millis) ? found : best),
+                                    request.eventLoop());
+                }
+            }
+            return CompletableFuture.completedStage(best);
+        }
+
+        /** May be empty if the segment's latest timestamp is below the minimum. */
+        private CompletionStage<Optional<Found>> latestIn(SegmentMetadata segment, long millisMin) {
+            return lookUp(segment, Long.MAX_VALUE)
+                    .thenCompose(
+                            index -> {
+                                long bound =
+                                        index.map(IndexedTimestamp::latestMillis)
+                                                .orElseGet(() -> rememberedLatest(stored(segment)));
+                                if (bound < millisMin) {
+                                    return CompletableFuture.completedStage(Optional.empty());
+                                }
+                                return index.isEmpty()
+                                        ? scan(segment, index, bound)
+                                        : confirm(segment, bound);
+                            });
+        }
+
+        /** Reads the record that the index names, or all if its timestamp is in fact negative. */
+        private CompletionStage<Optional<Found>> confirm(SegmentMetadata segment, long millis) {
+            return lookUp(segment, millis)
+                    .thenCompose(index -> scan(segment, index, millis))
+                    .thenCompose(
+                            found ->
+                                    reaches(found, millis)
+                                            ? CompletableFuture.completedStage(found)
+                                            : scan(segment, Optional.empty(), millis));
+        }
+
+        private boolean mayReach(SegmentMetadata segment, long millis) {
+            return request.isConnected()
+                    && !segment.isGivenUp()
+                    && startOf(segment) < endOf(segment)
+                    && rememberedLatest(stored(segment)) >= millis;
+        }
+
+        private CompletionStage<Optional<IndexedTimestamp>> lookUp(
+                SegmentMetadata segment, long millis) {
+            if (segment.state() != SegmentState.SEALED) {
+                return CompletableFuture.completedStage(Optional.empty());
+            }
+            long offset = startOf(segment) - baseOf(segment);
+            return services.dataPlane()
+                    .timestampIn(stored(segment), offset, millis)
+                    .otherwise(Optional.empty())
+                    .map(
+                            index -> {
+                                if (offset == 0 && index.isPresent()) {
+                                    remember(stored(segment), index.get().latestMillis());
+                                }
+                                return index;
+                            })
+                    .toCompletionStage();
+        }
+
+        /** Returns the first record that is dated that late, or else the latest one. */
+        private CompletionStage<Optional<Found>> scan(
+                SegmentMetadata segment, Optional<IndexedTimestamp> index, long millis) {
+            long from = index.map(it -> baseOf(segment) + it.offset()).orElse(startOf(segment));
+            boolean isWhole =
+                    segment.state() == SegmentState.SEALED
+                            && from == baseOf(segment)
+                            && endOf(segment) == from + segment.count().orElseThrow();
+            var scan = new Scan(partition, from, endOf(segment), millis, request);
+            scan.step();
+            return scan.result.thenApply(
+                    found -> {
+                        if (isWhole && !reaches(found, millis)) {
+                            remember(
+                                    stored(segment), found.map(Found::timestampMillis).orElse(-1L));
+                        }
+                        return found;
+                    });
+        }
+
+        private StoredSegment stored(SegmentMetadata segment) {
+            return StoredSegment.of(partition, segment.number());
+        }
+
+        private long baseOf(SegmentMetadata segment) {
+            return segment.baseOffset().orElse(end);
+        }
+
+        private long startOf(SegmentMetadata segment) {
+            return Math.max(start, baseOf(segment));
+        }
+
+        private long endOf(SegmentMetadata segment) {
+            return segment.count().isPresent()
+                    ? Math.min(end, baseOf(segment) + segment.count().getAsLong())
+                    : end;
+        }
+    }
+
+    /** Reads the topic offsets up to {@code end}, on one thread at a time. */
     private final class Scan implements RecordSink {
         private final CompletableFuture<Optional<Found>> result = new CompletableFuture<>();
 
@@ -152,17 +291,11 @@ final class TimestampSearch {
 
         private long readBytes;
 
-        /**
-         * The latest timestamp in the current segment, and whether that was read from its start.
-         */
-        private long latestMillis = -1;
-
-        private boolean isFromStart;
-
-        /** The latest timestamp so far, and an offset at or before its first record. */
+        /** The first record with the latest timestamp so far. */
         private long peakMillis = -1;
 
-        private long peakFrom;
+        private long peakOffset;
+        private int peakEpoch;
 
         Scan(
                 TopicMetadata partition,
@@ -170,7 +303,6 @@ final class TimestampSearch {
                 long end,
                 long wantedMillis,
                 KafkaRequest request) {
-
             this.partition = partition;
             this.next = from;
             this.current = partition.firstSegment();
@@ -179,58 +311,27 @@ final class TimestampSearch {
             this.request = request;
         }
 
-        /** A read from another node arrives as one reply, which needs memory. */
-        CompletionStage<Optional<Found>> start() {
-            NodeMemory memory = services.memory();
-            return request.awaitMemory(
-                            memory.budget(NodeMemory.Use.REPLIES),
-                            Math.max(READ_BYTES, memory.entryBytesMax()))
-                    .thenCompose(
-                            reserved ->
-                                    reserved.closeAfter(
-                                            () -> {
-                                                step();
-                                                return result;
-                                            }));
-        }
-
         void step() {
-            while (next < end && request.isConnected()) {
-                CursorPosition place = TopicOffsets.placeOf(partition, next).orElseThrow();
-                SegmentMetadata segment = partition.segment(place.segment()).orElseThrow();
-                long latest =
-                        segment.isGivenUp()
-                                ? -1
-                                : rememberedLatest(StoredSegment.of(partition, segment.number()));
-                // The latest record of a trimmed segment may be gone.
-                boolean isTrimmedPeak =
-                        place.offset() > 0 && latest > peakMillis && wantedMillis == Long.MAX_VALUE;
-                if (segment.state() != SegmentState.SEALED
-                        || latest >= wantedMillis
-                        || isTrimmedPeak) {
-                    read(place);
-                    return;
-                }
-                notePeak(latest);
-                next += segment.count().orElseThrow() - place.offset();
-            }
-            result.complete(Optional.empty());
-        }
-
-        private void notePeak(long millis) {
-            if (millis > peakMillis) {
-                peakMillis = millis;
-                peakFrom = next;
+            if (!request.isConnected()) {
+                result.completeExceptionally(Errors.REQUEST_TIMED_OUT.exception());
+            } else if (next >= end || peakMillis >= wantedMillis) {
+                result.complete(
+                        Optional.of(new Found(peakOffset, peakMillis, peakEpoch))
+                                .filter(found -> peakMillis >= 0));
+            } else {
+                read();
             }
         }
 
-        private void read(CursorPosition place) {
+        private void read() {
             long from = next;
             readBytes = 0;
             var unused =
-                    services.plane()
-                            .reads()
-                            .read(partition, place, this)
+                    CompletableFuture.completedStage(from)
+                            .thenApply(
+                                    offset -> TopicOffsets.placeOf(partition, offset).orElseThrow())
+                            .thenCompose(
+                                    place -> services.plane().reads().read(partition, place, this))
                             .thenAccept(ended -> afterRead(from, ended))
                             .exceptionally(
                                     failure -> {
@@ -240,17 +341,12 @@ final class TimestampSearch {
         }
 
         private void afterRead(long from, ReadResult ended) {
-            if (latestMillis >= wantedMillis) {
-                result.complete(
-                        Optional.of(new Found(next, latestMillis, Brokers.leaderEpoch(current))));
-                return;
+            // Without an entry, only the result shows how far the read has crossed holes.
+            if (next == from) {
+                next = TopicOffsets.offsetOf(partition, ended.next()).orElse(from);
             }
-            next = TopicOffsets.offsetOf(partition, ended.next()).orElse(from);
             if (next <= from) {
                 throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
-            }
-            if (isFromStart && ended.stop() == ReadResult.Stop.END_OF_SEGMENT) {
-                remember(StoredSegment.of(partition, current.number()), latestMillis);
             }
             request.eventLoop().execute(this::step);
         }
@@ -258,15 +354,15 @@ final class TimestampSearch {
         @Override
         public void startSegment(SegmentMetadata segment) {
             current = segment;
-            if (next <= segment.baseOffset().orElseThrow()) {
-                latestMillis = -1;
-                isFromStart = true;
-            }
         }
 
         @Override
         public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
-            if (readBytes >= READ_BYTES) {
+            long topicOffset = current.baseOffset().orElseThrow() + offset;
+            if (topicOffset >= end) {
+                next = end;
+            }
+            if (next >= end || readBytes >= READ_BYTES) {
                 return false;
             }
             int start = EntryHeader.bodyStart(offset, stored);
@@ -274,11 +370,14 @@ final class TimestampSearch {
                     EntryHeader.isRecord(stored)
                             ? timestampOf(stored, start, appendedMillis)
                             : appendedMillis;
-            next = current.baseOffset().orElseThrow() + offset;
-            latestMillis = Math.max(latestMillis, millis);
-            notePeak(millis);
+            if (millis > peakMillis) {
+                peakMillis = millis;
+                peakOffset = topicOffset;
+                peakEpoch = Brokers.leaderEpoch(current);
+            }
+            next = topicOffset + 1;
             readBytes += stored.limit() - start + Long.BYTES;
-            return latestMillis < wantedMillis;
+            return peakMillis < wantedMillis;
         }
 
         @Override

@@ -1,0 +1,122 @@
+package io.walrus.node.topic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.PartitionCommand.CreatePartitionedTopic;
+import io.walrus.metadata.ReplicaPlacement;
+import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** Which topics are compacted, and which keep the promise of version 0.2.0. */
+class SettingsChangeTest {
+
+    private static final String POLICY = "cleanup.policy";
+    private static final Map<String, String> COMPACT = Map.of(POLICY, "compact");
+    private static final RetentionRule ONE_DAY = new RetentionRule(86_400_000, 0, 0, false);
+
+    private ClusterMetadata view = ClusterMetadata.EMPTY;
+
+    @Test
+    void topicOfAnEarlierReleaseWaitsForTheOperator() {
+        store(COMPACT, RetentionRule.EVERYTHING);
+
+        replace(Map.of(POLICY, "compact", "segment.ms", "1"));
+        replace(Map.of(POLICY, "compact,delete", TopicSettings.COMPACTION_ENABLED, "true"));
+        edit(Map.of("max.compaction.lag.ms", "1000"));
+        assertThat(isCompacted()).isFalse();
+
+        edit(COMPACT);
+        assertThat(isCompacted()).isTrue();
+        assertThat(topic().settings()).containsEntry(POLICY, "compact,delete");
+    }
+
+    @Test
+    void newTopicStaysCompactedWhenAllItsConfigsAreReplaced() {
+        store(SettingsChange.ofNewTopic(COMPACT), RetentionRule.EVERYTHING);
+
+        replace(Map.of(POLICY, "compact", "segment.ms", "1"));
+        assertThat(isCompacted()).isTrue();
+
+        replace(Map.of());
+        assertThat(topic().settings()).isEmpty();
+
+        replace(COMPACT);
+        assertThat(isCompacted()).isTrue();
+    }
+
+    @Test
+    void nativeCompactionKeepsTheTopicsOwnRule() {
+        store(Map.of(), ONE_DAY);
+
+        edit(COMPACT);
+
+        assertThat(topic().settings()).containsEntry(POLICY, "compact,delete");
+        assertThat(topic().retention()).contains(ONE_DAY);
+    }
+
+    @Test
+    void nativeCompactionLeavesTheClustersRule() {
+        store(Map.of(), ONE_DAY);
+        apply(List.of(new MetadataCommand.SetRetention("t", topic().id(), Optional.empty())));
+
+        edit(COMPACT);
+
+        assertThat(topic().retention()).contains(RetentionRule.EVERYTHING);
+    }
+
+    @Test
+    void conflictingLagsAreRefusedOnlyWhenTheyChange() {
+        store(Map.of("min.compaction.lag.ms", "5", "max.compaction.lag.ms", "1"), ONE_DAY);
+
+        edit(Map.of("segment.ms", "1"));
+        assertThatThrownBy(() -> edit(Map.of("max.compaction.lag.ms", "4")))
+                .hasMessageContaining("must not exceed");
+        edit(Map.of("max.compaction.lag.ms", ""));
+
+        assertThat(topic().settings()).containsOnlyKeys("min.compaction.lag.ms", "segment.ms");
+    }
+
+    private void store(Map<String, String> settings, RetentionRule rule) {
+        apply(
+                List.of(
+                        new MetadataCommand.FoundCluster("c", 1, 1),
+                        new MetadataCommand.RegisterNode(
+                                new NodeMetadata(1, "h:1", "h", 1, "s", 1), "")));
+        var placements = List.of(ReplicaPlacement.first(view, 0, 1, Set.of(1)));
+        apply(
+                List.of(
+                        new CreatePartitionedTopic(
+                                "t", placements, 0, Optional.of(rule), new TreeMap<>(settings))));
+    }
+
+    private void replace(Map<String, String> settings) {
+        apply(SettingsChange.replacing(topic(), settings, topic().retention()));
+    }
+
+    private void edit(Map<String, String> edits) {
+        apply(SettingsChange.editing(topic(), edits));
+    }
+
+    private void apply(List<MetadataCommand> commands) {
+        commands.forEach(command -> view = view.apply(command).next());
+    }
+
+    private boolean isCompacted() {
+        return TopicSettings.isCompactionEnabled(topic().settings());
+    }
+
+    private TopicMetadata topic() {
+        return view.topic("t").orElseThrow();
+    }
+}
