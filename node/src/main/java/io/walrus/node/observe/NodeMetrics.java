@@ -1,5 +1,6 @@
 package io.walrus.node.observe;
 
+import io.walrus.node.task.DiskUsage;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -120,6 +121,7 @@ public final class NodeMetrics implements StorageObserver {
         count(MetricName.FORWARDED_REQUESTS, NodeStatus::forwardedQuestions);
         registerHealth();
         registerLog();
+        registerCompression();
         registerCluster();
         registerReplicas();
         registerRebalancing();
@@ -165,6 +167,20 @@ public final class NodeMetrics implements StorageObserver {
                 MetricName.RECOVERY_CUT,
                 node -> node.recovery().cuts().stream().mapToLong(cut -> cut.bytes()).sum());
         gauge(MetricName.RECOVERY_DAMAGED, node -> node.recovery().damages().size());
+    }
+
+    private void registerCompression() {
+        gauge(MetricName.LOG_LOGICAL_SIZE, node -> node.log().bytesOnDisk() + savedBytes(node));
+        gauge(MetricName.COMPRESSION_PENDING, node -> node.packing().pendingSegments());
+        count(MetricName.COMPRESSION_INPUT, node -> node.packing().logicalBytes());
+        count(MetricName.COMPRESSION_OUTPUT, node -> node.packing().storedBytes());
+        count(MetricName.COMPRESSION_SKIPPED, node -> node.packing().incompressibleSegments());
+        count(MetricName.COMPRESSION_FAILURES, node -> node.packing().failures());
+    }
+
+    private static long savedBytes(NodeStatus node) {
+        DiskUsage disk = node.disks().get(node.facts().nodeId());
+        return disk == null ? 0 : disk.logicalBytes() - disk.storedBytes();
     }
 
     private void registerCluster() {

@@ -1,5 +1,6 @@
 package io.walrus.node.observe;
 
+import io.walrus.node.storage.PackReport;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
@@ -79,6 +80,11 @@ public interface NodeStatus {
     /** This node's progress in rebalancing. */
     default RebalanceReport rebalancing() {
         return RebalanceReport.IDLE;
+    }
+
+    /** What this node has compressed since it started. */
+    default PackReport packing() {
+        return new PackReport(0, 0, 0, 0, 0, 0);
     }
 
     /** The disk usage of each member, as of its last report to this node. */

@@ -1,5 +1,6 @@
 package io.walrus.node.wiring;
 
+import io.walrus.node.storage.PackReport;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
@@ -219,6 +220,11 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     @Override
     public RebalanceReport rebalancing() {
         return wiring.dataPlane().map(DataPlaneWiring::rebalancing).orElse(RebalanceReport.IDLE);
+    }
+
+    @Override
+    public PackReport packing() {
+        return wiring.dataPlane().map(DataPlaneWiring::packing).orElseGet(NodeStatus.super::packing);
     }
 
     @Override
