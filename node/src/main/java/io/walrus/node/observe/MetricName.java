@@ -68,12 +68,33 @@ enum MetricName {
             "1 if a sync has failed, otherwise 0; check the disk and restart the node"),
     STREAMS("log.streams", Type.GAUGE, "", "Segments and cursors stored in the log engine"),
     LOG_SIZE("log.size", Type.GAUGE, "bytes", "Total size of the log engine's files"),
-    LOG_LOGICAL_SIZE("log.logical.size", Type.GAUGE, "bytes", "Size that those files would have without compression"),
-    COMPRESSION_PENDING("compression.pending.segments", Type.GAUGE, "", "Segments that this node has yet to compress"),
-    COMPRESSION_INPUT("compression.input", Type.COUNTER, "bytes", "Size of the compressed segments before compression"),
-    COMPRESSION_OUTPUT("compression.output", Type.COUNTER, "bytes", "Size of the compressed segments after compression"),
-    COMPRESSION_SKIPPED("compression.skipped.segments", Type.COUNTER, "", "Segments left alone because they do not compress"),
-    COMPRESSION_FAILURES("compression.failures", Type.COUNTER, "", "Failed attempts to compress a segment"),
+    LOG_LOGICAL_SIZE(
+            "log.logical.size",
+            Type.GAUGE,
+            "bytes",
+            "Size that those files would have without compression"),
+    COMPRESSION_PENDING(
+            "compression.pending.segments",
+            Type.GAUGE,
+            "",
+            "Segments that this node has yet to compress"),
+    COMPRESSION_INPUT(
+            "compression.input",
+            Type.COUNTER,
+            "bytes",
+            "Size of the compressed segments before compression"),
+    COMPRESSION_OUTPUT(
+            "compression.output",
+            Type.COUNTER,
+            "bytes",
+            "Size of the compressed segments after compression"),
+    COMPRESSION_SKIPPED(
+            "compression.skipped.segments",
+            Type.COUNTER,
+            "",
+            "Segments left alone because they do not compress"),
+    COMPRESSION_FAILURES(
+            "compression.failures", Type.COUNTER, "", "Failed attempts to compress a segment"),
     DISK_FREE(
             "disk.free",
             Type.GAUGE,

@@ -1,6 +1,5 @@
 package io.walrus.node.observe;
 
-import io.walrus.node.task.DiskUsage;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -15,6 +14,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.AppendOutcome;
 import io.walrus.node.storage.StorageObserver;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.KafkaLag;

@@ -1,12 +1,12 @@
 package io.walrus.node.observe;
 
-import io.walrus.node.storage.PackReport;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.group.GroupReport;
+import io.walrus.node.storage.PackReport;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.ClusterClock;

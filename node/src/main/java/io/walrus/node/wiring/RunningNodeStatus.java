@@ -1,6 +1,5 @@
 package io.walrus.node.wiring;
 
-import io.walrus.node.storage.PackReport;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
@@ -25,6 +24,7 @@ import io.walrus.node.observe.TopicCensus;
 import io.walrus.node.observe.Verdict;
 import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.storage.PackReport;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
@@ -224,7 +224,9 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public PackReport packing() {
-        return wiring.dataPlane().map(DataPlaneWiring::packing).orElseGet(NodeStatus.super::packing);
+        return wiring.dataPlane()
+                .map(DataPlaneWiring::packing)
+                .orElseGet(NodeStatus.super::packing);
     }
 
     @Override

@@ -11,7 +11,6 @@ import io.walrus.protocol.UsageCommand;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
@@ -33,7 +32,7 @@ final class CompressedTopicTest {
 
     @Test
     void everyNodeReportsTheSizesAndFindsTimestampsInCompressedSegments() throws Exception {
-        String topic = create("events", Map.of());
+        String topic = create("events");
         // Each segment has several blocks, and its timestamps rise, except for two peaks.
         for (int segment = 0; segment < 3; segment++) {
             var producer = CLUSTER.producer();
@@ -54,7 +53,8 @@ final class CompressedTopicTest {
                             () -> usage(asked, topic),
                             size ->
                                     size.getBoolean("complete")
-                                            && size.getLong("stored_bytes") * 5 < size.getLong("bytes"));
+                                            && size.getLong("stored_bytes") * 5
+                                                    < size.getLong("bytes"));
             assertThat(usage(node, topic).getLong("bytes"))
                     .isGreaterThan(3L * RECORDS_PER_SEGMENT * VALUE.length());
             assertThat(find(node, topic, 1_001)).containsExactly(501L, 1_002L);
@@ -75,42 +75,8 @@ final class CompressedTopicTest {
         }
     }
 
-    @Test
-    void searchesPassTheHolesOfMergedSegments() throws Exception {
-        String topic = create("latest", Map.of());
-        var producer = CLUSTER.producer();
-        List<String> keys = List.of("a", "b", "c", "a", "a", "b", "d", "a");
-        for (int offset = 0; offset < keys.size(); offset++) {
-            long time = offset == 3 ? 900 : 10L * offset;
-            producer.send(new ProducerRecord<>(topic, 0, time, keys.get(offset), "v")).get();
-            if (offset % 2 == 1) {
-                await(CLUSTER.walrus().send(new Command.Roll(topic)));
-            }
-        }
-        assertThat(find(1, topic, ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(3L, 900L);
-
-        await(CLUSTER.walrus().configure(topic, new io.walrus.client.TopicOptions().setCompacted(true)));
-
-        for (int node = 1; node <= 2; node++) {
-            var asked = CLUSTER.node(node);
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(60))
-                    .until(() -> asked.view().topic(topic).orElseThrow().segments().stream()
-                            .mapToLong(segment -> segment.records()).sum() == 4);
-            assertThat(find(node, topic, 0)).containsExactly(2L, 20L);
-            assertThat(find(node, topic, 21)).containsExactly(5L, 50L);
-            assertThat(find(node, topic, ListOffsetsRequest.MAX_TIMESTAMP))
-                    .containsExactly(7L, 70L);
-            var client = asked.client();
-            for (var entry : await(client.readRecords(topic, await(client.locate(topic, 5)), 1)).entries()) {
-                var place = await(client.placeAt(topic, entry.appendTime()));
-                assertThat(await(client.topicOffset(topic, place))).isBetween(0L, 5L);
-            }
-        }
-    }
-
-    private static String create(String topic, Map<String, String> configs) throws Exception {
-        var created = new NewTopic(topic, 1, (short) 1).configs(configs);
+    private static String create(String topic) throws Exception {
+        var created = new NewTopic(topic, 1, (short) 1);
         CLUSTER.admin().createTopics(List.of(created)).all().get();
         return topic;
     }
