@@ -73,7 +73,8 @@ public final class FetchCommand implements Runnable {
             }
             throw ServerConnection.refused(err);
         }
-        if (reply instanceof Reply.Fetched fetched) {
+        // At a hole, the node returns the next entry.
+        if (reply instanceof Reply.Fetched fetched && fetched.nextOffset() <= offset + 1) {
             output.print(root, fetched.payload());
             root.flush();
             root.note("next offset: " + fetched.nextOffset());
@@ -110,7 +111,11 @@ public final class FetchCommand implements Runnable {
                         : ServerConnection.await(connection.client().locate(name, topicOffset));
         Optional<Entry> found =
                 EntryQueue.entryAt(
-                        connection.client(), name, TopicPartitions.idIn(partitions.state()), place);
+                                connection.client(),
+                                name,
+                                TopicPartitions.idIn(partitions.state()),
+                                place)
+                        .filter(entry -> topicOffset == null || entry.topicOffset() <= topicOffset);
         if (found.isEmpty()) {
             // A read skips removed entries, whereas FETCH fails with the reason.
             connection.call(new Command.Fetch(name, place.segment(), place.offset()));

@@ -115,15 +115,19 @@ public final class TailCommand implements Runnable {
             if (partitions.isSeveral()) {
                 printMerged(connection, partitions, word, wanted);
             } else {
-                Place first =
+                LastEntries shown =
                         word != null
-                                ? word.in(connection.client(), name)
-                                : TopicEnd.ofEach(connection, partitions).get(name).back(last());
+                                ? new LastEntries(word.in(connection.client(), name), 0)
+                                : LastEntries.find(
+                                        connection,
+                                        name,
+                                        TopicEnd.ofEach(connection, partitions).get(name),
+                                        last());
                 printStream(
                         connection,
                         partitions,
-                        new TopicReaderOptions().setStart(first),
-                        0,
+                        new TopicReaderOptions().setStart(shown.start()),
+                        shown.count() - last(),
                         wanted);
             }
         } finally {
@@ -169,15 +173,16 @@ public final class TailCommand implements Runnable {
         for (Map.Entry<String, TopicEnd> each :
                 TopicEnd.ofEach(connection, partitions).entrySet()) {
             TopicEnd end = each.getValue();
-            Place start =
-                    word == null
-                            ? end.back(last())
-                            : word.isEnd()
-                                    ? end.place()
-                                    : word.in(connection.client(), each.getKey());
+            Place start;
+            if (word == null) {
+                LastEntries found = LastEntries.find(connection, each.getKey(), end, last());
+                start = found.start();
+                candidates += found.count();
+            } else {
+                start = word.isEnd() ? end.place() : word.in(connection.client(), each.getKey());
+            }
             starts.put(starts.size(), start);
             ends.put(ends.size(), end.place());
-            candidates += end.entriesFrom(start);
         }
         // Any partition may hold all of the last N entries, so N were read from each.
         long surplus = word == null ? candidates - last() : 0;

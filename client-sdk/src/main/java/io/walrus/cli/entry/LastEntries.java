@@ -1,0 +1,49 @@
+package io.walrus.cli.entry;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.connection.EntryQueue;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.TopicEnd;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.client.OffsetRange;
+import io.walrus.client.Place;
+import io.walrus.client.TopicReaderOptions;
+import io.walrus.client.WalrusClient;
+import java.util.stream.Collectors;
+
+/**
+ * The last entries of a partition.
+ *
+ * @param count the number of entries from the start to the end, which may exceed the wanted number
+ */
+record LastEntries(Place start, long count) {
+
+    /** Finds at least the wanted number of entries, unless the partition has fewer. */
+    static LastEntries find(ServerConnection connection, String name, TopicEnd end, long wanted) {
+        // A topic keeps its holes when its policy is changed back.
+        if (!end.state()
+                .getJsonObject("settings", new JsonObject())
+                .containsKey("cleanup.policy")) {
+            Place start = end.back(wanted);
+            return new LastEntries(start, end.entriesFrom(start));
+        }
+        WalrusClient client = connection.client();
+        OffsetRange range = connection.retry(() -> client.offsets(name));
+        long topicId = TopicPartitions.idIn(end.state());
+        var found = new LastEntries(end.place(), 0);
+        long offset = range.end();
+        // Offsets may be holes, so ever larger ranges are read and counted.
+        while (found.count < wanted && offset > range.start()) {
+            long step = Math.max(wanted - found.count, range.end() - offset);
+            long from = offset - Math.min(step, offset - range.start());
+            Place start = connection.retry(() -> client.locate(name, from));
+            TopicReaderOptions added = EntryQueue.range(name, topicId, start, found.start);
+            long count =
+                    ServerConnection.await(
+                            client.reader(name, added).collect(Collectors.counting()));
+            found = new LastEntries(start, found.count + count);
+            offset = from;
+        }
+        return found;
+    }
+}
