@@ -21,6 +21,7 @@ import io.walrus.cli.cursor.CursorCommitCommand;
 import io.walrus.cli.entry.FetchCommand;
 import io.walrus.cli.entry.GetCommand;
 import io.walrus.cli.entry.PutCommand;
+import io.walrus.cli.entry.TableCommand;
 import io.walrus.cli.entry.TailCommand;
 import io.walrus.cli.fastpath.FastPathCall;
 import io.walrus.cli.fastpath.FastPathRequest;
@@ -60,6 +61,7 @@ public final class WalrusCommandLine {
                     "get",
                     "tail",
                     "fetch",
+                    "table",
                     "state",
                     "metrics",
                     "topic",
@@ -172,6 +174,7 @@ public final class WalrusCommandLine {
             case "get" -> new GetCommand();
             case "tail" -> new TailCommand();
             case "fetch" -> new FetchCommand();
+            case "table" -> new TableCommand();
             case "state" -> new StateCommand();
             case "metrics" -> new MetricsCommand();
             case "topic" -> topicCommand();

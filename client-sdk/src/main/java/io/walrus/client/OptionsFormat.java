@@ -203,6 +203,14 @@ final class OptionsFormat<O> {
                             TopicTakerOptions::setEndingAtEnd,
                             OptionsFormat::flag);
 
+    static final OptionsFormat<TableViewOptions> TABLE =
+            new OptionsFormat<TableViewOptions>("table")
+                    .with(
+                            "bytesMax",
+                            TableViewOptions::getBytesMax,
+                            TableViewOptions::setBytesMax,
+                            OptionsFormat::whole);
+
     static final OptionsFormat<TopicGroupOptions> GROUP =
             new OptionsFormat<TopicGroupOptions>("group")
                     .with(

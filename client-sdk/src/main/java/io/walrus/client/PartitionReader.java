@@ -31,6 +31,9 @@ final class PartitionReader {
     private boolean isAtEnd;
     private boolean hasRead;
 
+    /** The number of entries that were read, but whose handler has not returned yet. */
+    private long unhandled;
+
     /**
      * @param missedHandler returns the current handler for removed entries, or null
      */
@@ -78,6 +81,7 @@ final class PartitionReader {
                             next = batch.next();
                             isAtEnd = batch.next().equals(from);
                             hasRead = true;
+                            unhandled += batch.entries().size();
                             return batch.entries();
                         });
     }
@@ -139,6 +143,15 @@ final class PartitionReader {
     /** Whether the start has been resolved, and no entry before that place is left to read. */
     boolean hasReached(Place end) {
         return isAtEnd || (next != null && next.compareTo(end) >= 0);
+    }
+
+    void onHandled() {
+        unhandled--;
+    }
+
+    /** Whether the reader is at or after a place, and all its entries have been handled. */
+    boolean hasHandled(Place end) {
+        return unhandled == 0 && next != null && next.compareTo(end) >= 0;
     }
 
     boolean isStarted() {

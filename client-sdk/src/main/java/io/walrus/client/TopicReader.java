@@ -265,6 +265,22 @@ public final class TopicReader implements ReadStream<Entry> {
         stream.abort(failure);
     }
 
+    /** Returns the number of partitions that the reader has found. Call it on the context. */
+    int partitionCount() {
+        return partitions.size();
+    }
+
+    /** Whether no entry of a partition before a place is left to handle. Call it on the context. */
+    boolean hasHandled(int index, Place end) {
+        int at = index - partitions.get(0).index();
+        return at < partitions.size() && partitions.get(at).hasHandled(end);
+    }
+
+    /** Fails with {@code NO_TOPIC} if the reader's topic was deleted. Call it on the context. */
+    Future<?> checkTopic() {
+        return partitions.get(0).partitions();
+    }
+
     /** The destination may confirm its last writes after the reader has ended. */
     private Future<Void> commitAfterPipe() {
         return options.getCommitMillis() > 0 ? commit() : Future.succeededFuture();
@@ -403,7 +419,9 @@ public final class TopicReader implements ReadStream<Entry> {
 
         @Override
         public void onHandled(Entry entry) {
-            ReaderCursor cursor = partitions.get(merged == null ? 0 : entry.partition()).cursor();
+            PartitionReader partition = partitions.get(merged == null ? 0 : entry.partition());
+            partition.onHandled();
+            ReaderCursor cursor = partition.cursor();
             if (cursor != null) {
                 cursor.delivered(new Place(entry.segment(), entry.nextOffset()), pipedWrite);
                 pipedWrite = null;

@@ -454,6 +454,11 @@ final class VerbClient implements WalrusClient {
     }
 
     @Override
+    public Future<TableView> table(String topic, TableViewOptions options) {
+        return TableView.open(vertx, this, TopicName.check(topic), new TableViewOptions(options));
+    }
+
+    @Override
     public TopicTaker taker(String topic, TopicTakerOptions options) {
         return new TopicTaker(vertx, this, TopicName.check(topic), new TopicTakerOptions(options));
     }

@@ -447,6 +447,22 @@ public interface WalrusClient {
      */
     TopicReader reader(String topic, TopicReaderOptions options);
 
+    /** Opens a view like {@link #table(String, TableViewOptions)}, with the default options. */
+    default Future<TableView> table(String topic) {
+        return table(topic, new TableViewOptions());
+    }
+
+    /**
+     * Opens a view of the latest value of each key, which follows the topic until it is closed. The
+     * topic is normally {@linkplain TopicOptions#setCompacted compacted}, but need not be.
+     *
+     * @return a future that completes once the view reflects every append that was acknowledged
+     *     before this call. Transient failures are retried for a minute.
+     */
+    default Future<TableView> table(String topic, TableViewOptions options) {
+        throw new UnsupportedOperationException("this client does not support table views");
+    }
+
     /**
      * Creates a read stream that consumes entries from the topic's shared cursor, as {@link #get}
      * does.

@@ -20,7 +20,11 @@ record CliResult(int exitCode, String out, String err, boolean tookFastPath) {
      * @param line the arguments, separated by single spaces; empty for the prompt
      */
     static CliResult of(String address, String line, String input) {
-        var out = new ByteArrayOutputStream();
+        return of(address, line, input, new ByteArrayOutputStream());
+    }
+
+    /** Likewise, for a test that watches the output while the command runs. */
+    static CliResult of(String address, String line, String input, ByteArrayOutputStream out) {
         var err = new ByteArrayOutputStream();
         var streams =
                 new CliStreams(

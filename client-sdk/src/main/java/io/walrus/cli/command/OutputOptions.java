@@ -87,13 +87,36 @@ public final class OutputOptions {
 
     /** Prints an entry; the caller flushes. */
     public void print(WalrusCommand root, EntryLine entry) {
+        print(root, entry, fields);
+    }
+
+    private void print(WalrusCommand root, EntryLine entry, List<EntryField> before) {
         if (format == Format.JSON) {
             root.writeEntry(entry.writeWithOffset(), separator);
             return;
         }
         Buffer line = Buffer.buffer();
-        fields.forEach(field -> line.appendString(field.textIn(entry)).appendString("\t"));
+        before.forEach(field -> line.appendString(field.textIn(entry)).appendString("\t"));
         root.writeEntry(line.appendBuffer(value(entry.payload())), separator);
+    }
+
+    /**
+     * Prints a record of a table; the caller flushes. A tombstone is printed as its fields alone,
+     * so that it differs from an empty value.
+     *
+     * @param showsKey whether the key comes first, unless {@code --show} selects the fields
+     */
+    public void printRow(WalrusCommand root, EntryLine entry, boolean showsKey) {
+        List<EntryField> before = shown == null && showsKey ? List.of(EntryField.KEY) : fields;
+        if (format == Format.JSON || entry.record().value() != null) {
+            print(root, entry, before);
+        } else if (before.isEmpty()) {
+            root.flush();
+            root.note("deleted: " + EntryField.KEY.textIn(entry));
+        } else {
+            List<String> texts = before.stream().map(field -> field.textIn(entry)).toList();
+            root.writeEntry(Buffer.buffer(String.join("\t", texts)), separator);
+        }
     }
 
     private Buffer value(Buffer payload) {

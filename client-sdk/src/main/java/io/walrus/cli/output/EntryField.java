@@ -13,6 +13,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -98,6 +100,18 @@ public enum EntryField {
 
     private static @Nullable String keyText(@Nullable Buffer key) {
         return key == null ? null : escaped(key, key.length() == 1 ? ABSENT : "");
+    }
+
+    /** Returns the key that is printed as this text. Any other backslash stands for itself. */
+    public static Buffer parseKey(String text) {
+        Buffer key = Buffer.buffer();
+        Matcher escape = Pattern.compile("\\\\x(\\p{XDigit}{2})").matcher(text);
+        int from = 0;
+        for (; escape.find(); from = escape.end()) {
+            key.appendString(text.substring(from, escape.start()))
+                    .appendBytes(HexFormat.of().parseHex(escape.group(1)));
+        }
+        return key.appendString(text.substring(from));
     }
 
     private static String headerText(TopicRecord.Header header) {

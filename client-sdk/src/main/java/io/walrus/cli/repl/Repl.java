@@ -37,6 +37,7 @@ public final class Repl {
             get TOPIC [-n N] [-f]       Consume the next entries.
             tail TOPIC [-n N] [-f]      Show the last entries without consuming them.
             fetch TOPIC --offset N      Show the entry at a topic offset.
+            table TOPIC [KEY] [-f]      Show the latest value of each key.
             topic list                  List the topics.
             topic create TOPIC          Create a topic. See also: topic partitions, trim, delete.
             topic describe TOPIC        Show a topic's segments and leaders as a table.

@@ -1,0 +1,322 @@
+package io.walrus.client;
+
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonObject;
+import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.TopicName;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows a topic into {@link TableRows}, and removes the keys whose tombstone it may have missed.
+ * It is confined to the view's context.
+ *
+ * <p>A tombstone stays in the topic for {@code delete.retention.ms} after the older values of its
+ * key were removed. So a reader can have missed one only if it has passed a hole, and has not been
+ * up to date for that long. The loader then scans the topic again, and removes the keys that no
+ * longer have a value there. The scan needs no second table, and has no deadline of its own.
+ */
+final class TableLoader {
+
+    private static final String TOMBSTONE_MILLIS = "delete.retention.ms";
+    private static final long TOMBSTONE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(1);
+
+    /** How far the table has come in one partition. */
+    private static final class Progress {
+        /** Every entry before this topic offset has been applied. */
+        long next;
+
+        /**
+         * Whether the last entry had a topic offset, so that none after {@link #next} is applied.
+         */
+        boolean isExact = true;
+
+        long start;
+    }
+
+    /** A moment on both clocks. The monotonic one stops while the machine is suspended. */
+    private record Moment(long nanos, long millis) {
+        static Moment now() {
+            return new Moment(System.nanoTime(), System.currentTimeMillis());
+        }
+
+        long ageMillis() {
+            Moment now = now();
+            return Math.max(TimeUnit.NANOSECONDS.toMillis(now.nanos - nanos), now.millis - millis);
+        }
+    }
+
+    private final Context context;
+    private final VerbClient client;
+    private final String topic;
+    private final long topicId;
+    private final TableRows rows;
+    private final TopicReader reader;
+    private final Map<Integer, Progress> partitions = new HashMap<>();
+
+    /** The table reflects every tombstone that was appended before this moment. */
+    private Moment upToDate = Moment.now();
+
+    private long tombstoneMillis;
+    private boolean hasPassedHole;
+    private boolean needsScan;
+    private long entries;
+    private @Nullable TopicReader scanner;
+    private @Nullable Throwable stopCause;
+
+    /**
+     * @param state the topic's STATE, whose id binds the loader to that topic
+     */
+    TableLoader(
+            Context context, VerbClient client, String topic, JsonObject state, TableRows rows) {
+        this.context = context;
+        this.client = client;
+        this.topic = topic;
+        this.topicId = state.getLong("topic_id", 0L);
+        this.rows = rows;
+        this.reader =
+                client.reader(
+                        topic,
+                        new TopicReaderOptions()
+                                .setTopicId(topicId)
+                                .setRetriesMax(Integer.MAX_VALUE));
+    }
+
+    TopicReader reader() {
+        return reader;
+    }
+
+    int partitionCount() {
+        return partitions.size();
+    }
+
+    void start(Handler<Throwable> onFailure) {
+        reader.exceptionHandler(onFailure).handler(this::apply);
+    }
+
+    void stop(Throwable cause) {
+        stopCause = cause;
+        reader.handler(null);
+        if (scanner != null) {
+            scanner.abort(cause);
+        }
+    }
+
+    private void apply(Entry entry) {
+        Progress progress = progressOf(entry.partition());
+        hasPassedHole |= entry.topicOffset() != progress.next;
+        progress.isExact = entry.topicOffset() >= 0;
+        progress.next = Math.max(progress.next, entry.topicOffset() + 1);
+        entries++;
+        rows.apply(entry, reader.partitionCount() == 1);
+    }
+
+    /** Brings the table up to the present. The previous call must have completed. */
+    Future<Void> catchUp() {
+        return readToEnd()
+                .compose(
+                        read -> {
+                            if (!needsScan) {
+                                return Future.succeededFuture();
+                            }
+                            needsScan = false;
+                            // A record may also be missing because a newer one has replaced it.
+                            return scan().compose(scanned -> readToEnd())
+                                    .onSuccess(current -> rows.removeUnconfirmed())
+                                    .onFailure(failure -> needsScan = true);
+                        });
+    }
+
+    private Future<Void> readToEnd() {
+        Moment began = Moment.now();
+        Runnable forgetTombstones = rows.tombstoneCleanup();
+        return retried(this::offsets)
+                .compose(
+                        ranges -> {
+                            var reads = new ArrayList<Future<Void>>();
+                            ranges.forEach((index, range) -> reads.add(reach(index, range.end())));
+                            return Future.all(reads).map(ranges);
+                        })
+                .map(
+                        ranges -> {
+                            // Half of the time allows for nodes whose clocks differ.
+                            needsScan |=
+                                    hasPassedHole && upToDate.ageMillis() >= tombstoneMillis / 2;
+                            hasPassedHole = false;
+                            upToDate = began;
+                            forgetTombstones.run();
+                            removeExpired(ranges);
+                            return null;
+                        });
+    }
+
+    /** Asks each partition's leader, because another node may not know of the latest append. */
+    private Future<Map<Integer, OffsetRange>> offsets() {
+        return client.state(topic)
+                .compose(
+                        state -> {
+                            tombstoneMillis = tombstoneMillisIn(state);
+                            boolean isOne = TopicName.hasPartition(topic);
+                            int first = Partition.of(topic).index();
+                            int end = isOne ? first + 1 : state.getInteger("partitions", 1);
+                            var ranges = new HashMap<Integer, OffsetRange>();
+                            var requests = new ArrayList<Future<?>>();
+                            for (int next = first; next < end; next++) {
+                                int index = next;
+                                requests.add(
+                                        client.offsets(nameOf(index))
+                                                .onSuccess(range -> ranges.put(index, range)));
+                            }
+                            // The offsets belong to the topic if it still exists afterwards.
+                            return Future.all(requests)
+                                    .compose(answered -> reader.checkTopic())
+                                    .map(ranges);
+                        });
+    }
+
+    private static long tombstoneMillisIn(JsonObject state) {
+        String text = state.getJsonObject("settings", new JsonObject()).getString(TOMBSTONE_MILLIS);
+        try {
+            return text == null ? TOMBSTONE_MILLIS_DEFAULT : Long.parseLong(text.strip());
+        } catch (NumberFormatException notANumber) {
+            return TOMBSTONE_MILLIS_DEFAULT;
+        }
+    }
+
+    /** Completes once the entries of a partition before a topic offset have been applied. */
+    private Future<Void> reach(int index, long end) {
+        Progress progress = progressOf(index);
+        if (progress.next >= end) {
+            return Future.succeededFuture();
+        }
+        // Holes or removed entries may come last, and then only the reader's place shows progress.
+        return retried(() -> client.locate(nameOf(index), end))
+                .recover(
+                        failure ->
+                                WalrusClientException.hasCode(failure, ErrorCode.GONE)
+                                        ? retried(() -> client.end(nameOf(index)))
+                                        : Future.failedFuture(failure))
+                .compose(
+                        place ->
+                                new Wait(
+                                                () ->
+                                                        progress.next >= end
+                                                                || reader.hasHandled(index, place))
+                                        .start())
+                .onSuccess(
+                        reached -> {
+                            hasPassedHole |= progress.next < end;
+                            progress.next = Math.max(progress.next, end);
+                        });
+    }
+
+    /** Polls the reader's progress, which takes no request. */
+    private final class Wait {
+        private final Supplier<Boolean> isOver;
+        private final Promise<Void> over = Promise.promise();
+        private long entriesSeen = entries;
+        private long idleSinceNanos = System.nanoTime();
+        private int polls;
+
+        Wait(Supplier<Boolean> isOver) {
+            this.isOver = isOver;
+        }
+
+        Future<Void> start() {
+            poll();
+            return over.future();
+        }
+
+        private void poll() {
+            if (entries != entriesSeen) {
+                entriesSeen = entries;
+                idleSinceNanos = System.nanoTime();
+            }
+            if (stopCause != null) {
+                over.fail(stopCause);
+            } else if (isOver.get()) {
+                over.complete();
+            } else if (System.nanoTime() - idleSinceNanos > RetryPolicy.REPEAT_NANOS) {
+                over.fail(
+                        WalrusClientException.notSent(
+                                Kind.TIMED_OUT,
+                                "the table of %s is behind and has received no entry for a minute;"
+                                                .formatted(topic)
+                                        + " check 'walrus cluster health'",
+                                null));
+            } else {
+                Contexts.after(context, RetryPolicy.REPEATABLE.pollMillis(polls++ / 8), this::poll);
+            }
+        }
+    }
+
+    /** Drops what retention or a trim has removed, whose tombstone may have gone with it. */
+    private void removeExpired(Map<Integer, OffsetRange> ranges) {
+        var starts = new HashMap<Integer, Long>();
+        ranges.forEach(
+                (index, range) -> {
+                    Progress progress = progressOf(index);
+                    if (range.start() > progress.start) {
+                        progress.start = range.start();
+                        starts.put(index, range.start());
+                    }
+                });
+        if (!starts.isEmpty() && !rows.removeBefore(starts)) {
+            needsScan = true;
+        }
+    }
+
+    /** Confirms the keys that still have a value, one partition after another. */
+    private Future<Void> scan() {
+        rows.beginScan();
+        Future<Void> scanned = Future.succeededFuture();
+        for (int index : List.copyOf(partitions.keySet())) {
+            Progress progress = progressOf(index);
+            long end = progress.isExact ? progress.next : Long.MAX_VALUE;
+            scanned = scanned.compose(previous -> retried(() -> scan(index, end)));
+        }
+        return scanned;
+    }
+
+    private Future<Void> scan(int index, long end) {
+        Promise<Void> scanned = Promise.promise();
+        TopicReader again =
+                client.reader(nameOf(index), new TopicReaderOptions().setEndingAtEnd(true));
+        scanner = again;
+        again.exceptionHandler(scanned::tryFail)
+                .endHandler(last -> scanned.tryComplete())
+                .handler(
+                        entry -> {
+                            rows.confirm(entry);
+                            if (entry.topicOffset() >= end) {
+                                again.handler(null);
+                                scanned.tryComplete();
+                            }
+                        });
+        return scanned.future();
+    }
+
+    private <T> Future<T> retried(Supplier<Future<T>> request) {
+        return RetryPolicy.REPEATABLE.retry(
+                context.owner(),
+                () -> stopCause == null ? request.get() : Future.failedFuture(stopCause));
+    }
+
+    private Progress progressOf(int index) {
+        return partitions.computeIfAbsent(index, added -> new Progress());
+    }
+
+    private String nameOf(int index) {
+        return new Partition(Partition.of(topic).topic(), index).name();
+    }
+}
