@@ -76,6 +76,13 @@ class Server:
         process.terminate()
         process.wait(120)
 
+    def crash_and_restart(self) -> None:
+        process, _ = self.starts[-1]
+        process.kill()
+        process.wait()
+        self.launch()
+        self.await_ready()
+
     def output(self) -> str:
         return "".join(log.read_text() for _, log in self.starts)
 

@@ -2,13 +2,15 @@
 
 import collections
 import contextlib
+import itertools
 import json
 import re
+import signal
 from dataclasses import replace
 
 import install
 from driver_checks import AUTHENTICATION_ERROR, CODECS, SCRAM, TRANSACTION_ERROR
-from servers import USER, Cluster
+from servers import USER, Cluster, Layout
 from shell import (SOURCES, TIMEOUT_SECONDS, attempt, background, eventually, expect, free_port, http_status, lines,
                    refusal, run, scratch)
 
@@ -185,7 +187,50 @@ class ConsoleTools(KafkaTools):
         return refusal(command, TRANSACTION_ERROR)
 
 
+class LogCompactionTester(KafkaTools):
+    """Kafka's own tool, which compares the last value of each key that it produced with what it consumes."""
+
+    def checks(self):
+        return [self.compaction]
+
+    def compaction(self, walrus, name):
+        layout = Layout([free_port() for _ in range(3)], segment_entries=5000)
+        with contextlib.ExitStack() as running:
+            nodes = walrus.start("compaction", layout, running)
+            command = self.command(Cluster(layout.bootstrap), "LogCompactionTester", "--messages", 200_000,
+                                   "--topics", 2, "--duplicates", 10, "--percent-deletes", 10, "--sleep", 30)
+            tester, log = running.enter_context(background(command, "log-compaction-tester"))
+            eventually(lambda: "..to topics" in log.read_text() or tester.poll() is not None, True, TIMEOUT_SECONDS)
+            topics = re.findall(r"log-cleaner-test-[-\d]+", log.read_text())
+            assert topics, f"the tool created no topic:\n{log.read_text()[-2000:]}"
+
+            # The tool asks for one replica, which would leave the copies of compacted segments untested.
+            tester.send_signal(signal.SIGSTOP)
+            port = nodes[0].command[nodes[0].command.index("--client-port") + 1]
+            for topic in dict.fromkeys(topics):
+                for change in (["replicas", topic, 3], ["config", topic, "--max-compaction-lag", "1s"]):
+                    run([*walrus.command, "--addr", f"127.0.0.1:{port}", "topic", *change])
+            tester.send_signal(signal.SIGCONT)
+
+            # One node is down or starting at all times, until a node has crashed under the consumer too.
+            for kills, node in enumerate(itertools.cycle(nodes), 1):
+                is_last = "Consuming messages" in log.read_text() or tester.poll() is not None
+                node.crash_and_restart()
+                assert kills < 100, f"the tool does not finish producing; see {log}"
+                if is_last:
+                    break
+            eventually(lambda: tester.poll() is not None, True, 2 * TIMEOUT_SECONDS)
+        output = log.read_text()
+        assert tester.returncode == 0 and "Data verification is completed" in output, output[-2000:]
+        rows = re.search(r"\d+ rows of data produced, .*\((.+)% reduction\)", output)
+        # Each key is written ten times on average, so complete compaction removes 90%.
+        assert float(rows[1].replace(",", ".")) >= 80, f"expected a reduction of at least 80%, got: {rows[0]}"
+        return f"{rows[0]}; {re.search(r'Validated .* mismatches', output)[0]}; {kills} nodes killed"
+
+
 class Streams(KafkaTools):
+    CHANGELOG_READER = "org.apache.kafka.streams.processor.internals.StoreChangelogReader"
+
     def checks(self):
         return [self.word_count]
 
@@ -201,15 +246,46 @@ class Streams(KafkaTools):
                 rows = (line.split("\t") for line in output.read_text().splitlines())
                 return {row[0]: row[1] for row in rows if len(row) == 2 and row[0].startswith("word")}
 
+            def await_counts():
+                eventually(latest_counts, {word: str(count) for word, count in counts.items()}, TIMEOUT_SECONDS)
+
             for instance in (1, 2):
                 text = [f"word{n % 7} word{n % 50} word{instance}" for n in range(500)]
                 counts.update(" ".join(text).split())
                 self.produce(cluster, topic, text)
-                command = [*self.java, SOURCES / "kafka/WordCount.java", cluster.bootstrap, topic, scratch(topic)]
-                with background(command, f"streams-{instance}") as (process, _):
-                    eventually(latest_counts, {word: str(count) for word, count in counts.items()}, TIMEOUT_SECONDS)
+                command = [*self.java, f"-Dorg.slf4j.simpleLogger.log.{self.CHANGELOG_READER}=info",
+                           SOURCES / "kafka/WordCount.java", cluster.bootstrap, topic, scratch(topic)]
+                with background(command, f"streams-{instance}") as (process, log):
+                    await_counts()
+                    if instance == 1:
+                        counts.update(self.repeat_slowly(cluster, topic, list(counts)))
+                        await_counts()
                     process.terminate()
                     process.wait(TIMEOUT_SECONDS)
+                if instance == 1:
+                    written = self.compact_changelog(cluster, topic)
+        restored = sum(map(int, re.findall(r"with a total number of (\d+) records", log.read_text())))
+        assert len(counts) <= restored < written / 4, f"restored {restored} of {written} records for {len(counts)} keys"
+        return f"restored {len(counts)} counts from {restored} of the {written} records written to the changelog"
+
+    def repeat_slowly(self, cluster, topic, words, times=80):
+        """Streams writes a count to its changelog once per commit, so the updates must span many commits."""
+        line = scratch(f"{topic}-input") / "line.txt"
+        line.write_text(" ".join(words))
+        self.call(cluster, "ProducerPerformance", "--topic", topic, "--payload-file", line, "--num-records", times,
+                  "--throughput", 10)
+        return words * times
+
+    def compact_changelog(self, cluster, topic):
+        """Waits until most records of the changelog are gone, and returns the number that were written."""
+        ends = self.call(cluster, "GetOffsetShell", "--topic", f"{topic}-app-.*-changelog").split()
+        changelog = ends[0].split(":")[0]
+        written = sum(int(end.split(":")[2]) for end in ends)
+        self.call(cluster, "ConfigCommand", "--entity-type", "topics", "--entity-name", changelog, "--alter",
+                  "--add-config", "max.compaction.lag.ms=1000")
+        keys = ["--timeout-ms", 8000, "--formatter-property", "print.key=true", "--formatter-property", "print.value=false"]
+        eventually(lambda: 0 < len(self.consume(cluster, changelog, *keys)) < written / 4, True, TIMEOUT_SECONDS)
+        return written
 
 
 class Connect(KafkaTools):
