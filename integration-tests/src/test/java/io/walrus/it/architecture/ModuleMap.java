@@ -100,7 +100,7 @@ final class ModuleMap {
             node.wiring.data        : metadata metadata.lease node.append node.commit node.coordinator node.cursor node.group node.maintenance node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.verb node.wait protocol
             node.membership         : metadata metadata.lease metadata.raft node.segment node.upgrade node.verb node.wiring.data protocol
             node.observe            : client metadata metadata.raft node.commit node.coordinator node.group node.peer node.plane node.read node.retention node.segment node.storage node.task node.wiring.data protocol text wal
-            node.doctor             : node.observe text wal
+            node.doctor             : node.observe node.storage text wal
             node.console            : metadata node.access node.observe node.plane node.segment node.storage node.task protocol
             node.protocol           : client metadata node.access node.append node.membership node.observe node.peer node.plane node.segment node.storage node.task node.verb protocol
             node.spi                : metadata metadata.lease metadata.raft node.access node.observe node.protocol node.storage node.task node.wiring.data

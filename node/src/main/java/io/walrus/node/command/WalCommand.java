@@ -6,6 +6,7 @@ import io.walrus.wal.tool.WalTool.StreamWords;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Unmatched;
@@ -42,11 +43,15 @@ final class WalCommand implements Callable<Integer> {
     /** The log of an application has streams of other names, which are its topics. */
     private static StreamWords wordsFor(String stream) {
         return StoredStream.named(stream)
-                .map(known -> new StreamWords(known.topic().name(), part(known), known::payloadIn))
+                .map(WalCommand::wordsFor)
                 .orElseGet(() -> StreamWords.plain(stream));
     }
 
-    private static String part(StoredStream known) {
-        return known.segment().map(segment -> "" + segment.number()).orElse("cursor");
+    private static StreamWords wordsFor(StoredStream known) {
+        return new StreamWords(
+                known.topic().name(),
+                known.segment().map(segment -> "" + segment.number()).orElse("cursor"),
+                known::payloadIn,
+                known.isPacked() ? Optional.of(StoredStream::entriesIn) : Optional.empty());
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.node.doctor;
 
+import io.walrus.node.storage.ZstdLibrary;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,6 +51,7 @@ public final class DoctorReport {
         Path existing = DiskCheck.existing(dataDir);
         findings.addAll(DiskCheck.check(existing));
         findings.add(StorageCheck.check());
+        findings.add(StorageCheck.zstd(ZstdLibrary.isUsable()));
         DiskCheck.growth(dataDir, System.currentTimeMillis()).ifPresent(findings::add);
         findings.addAll(SyncCheck.check(existing, millis, nanoClock));
     }

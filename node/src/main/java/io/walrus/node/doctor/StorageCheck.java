@@ -1,5 +1,6 @@
 package io.walrus.node.doctor;
 
+import io.walrus.node.storage.ZstdLibrary;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Wal;
 import java.util.Optional;
@@ -11,6 +12,17 @@ final class StorageCheck {
 
     static Finding check() {
         return finding(Wal.obstacle(Backend.IO_URING));
+    }
+
+    static Finding zstd(boolean isUsable) {
+        return isUsable
+                ? Finding.ok("zstd", "the library works, so sealed segments are compressed with it")
+                : Finding.note(
+                        "zstd",
+                        "the library does not work here, so sealed segments are compressed with the"
+                                + " slower Deflater, and a node that already has zstd blocks will not"
+                                + " start; "
+                                + ZstdLibrary.ADVICE);
     }
 
     static Finding finding(Optional<String> ringObstacle) {

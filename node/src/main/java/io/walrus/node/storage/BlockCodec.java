@@ -74,8 +74,8 @@ enum BlockCodec {
     static WalException zstdMissing(Object what) {
         return new WalException(
                 WalException.Kind.IO,
-                "%s is compressed with zstd, but that library is missing or cannot load its native code; add %s to the class path, and check that java.io.tmpdir is writable and allows executable files"
-                        .formatted(what, ZstdLibrary.ARTIFACT));
+                "%s is compressed with zstd, but that library is missing or cannot load its native code; %s"
+                        .formatted(what, ZstdLibrary.ADVICE));
     }
 
     /** The result is valid only if it is shorter than the input. */

@@ -6,7 +6,6 @@ import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -44,12 +43,13 @@ final class PackedSegment {
 
     /** Reads an entry of a packed stream, which must exist. */
     static StoredBlock read(Wal wal, String stream, long number) {
-        var found = new ArrayList<byte[]>(1);
-        wal.visit(stream, number, (offset, millis, stored) -> !found.add(copyOf(stored)));
+        var found = new ArrayList<StoredBlock>(1);
+        wal.visit(
+                stream, number, (offset, millis, stored) -> !found.add(StoredBlock.copyOf(stored)));
         if (found.isEmpty()) {
             throw StoredBlock.damaged("entry %d of %s is missing".formatted(number, stream));
         }
-        return new StoredBlock(found.get(0));
+        return found.get(0);
     }
 
     /** The range of offsets; 0 if the header is damaged. Does not block. */
@@ -241,11 +241,5 @@ final class PackedSegment {
             }
             return rebuilt;
         }
-    }
-
-    private static byte[] copyOf(ByteBuffer stored) {
-        var bytes = new byte[stored.remaining()];
-        stored.get(stored.position(), bytes);
-        return bytes;
     }
 }

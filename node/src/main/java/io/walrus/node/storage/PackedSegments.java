@@ -61,7 +61,14 @@ public final class PackedSegments {
         for (String stream : wal.topics()) {
             SegmentStreams.packedIn(stream).ifPresent(segment -> recover(segment, leftovers));
         }
-        HeldStreams.delete(wal, leftovers);
+        try {
+            HeldStreams.delete(wal, leftovers);
+        } catch (WalException refused) {
+            // No reader sees them, and the next attempt to pack or copy their segment deletes them.
+            if (!refused.mayRetry()) {
+                throw refused;
+            }
+        }
     }
 
     private void recover(StoredSegment segment, List<String> leftovers) {

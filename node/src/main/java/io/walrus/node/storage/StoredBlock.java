@@ -58,6 +58,12 @@ final class StoredBlock {
         }
     }
 
+    static StoredBlock copyOf(ByteBuffer stored) {
+        var bytes = new byte[stored.remaining()];
+        stored.get(stored.position(), bytes);
+        return new StoredBlock(bytes);
+    }
+
     static StoredBlock of(byte kind, BlockCodec codec, List<byte[]> sections) {
         var stored = new ArrayList<byte[]>();
         int length = HEAD_BYTES;

@@ -1,7 +1,10 @@
 package io.walrus.node.storage;
 
+import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -9,17 +12,37 @@ import java.util.Optional;
  *
  * @param topic the topic it belongs to
  * @param segment which of its segments; empty for the log of its shared cursor
+ * @param isPacked whether it holds blocks, whose entries {@link #entriesIn} returns
  */
-public record StoredStream(StoredTopic topic, Optional<StoredSegment> segment) {
+public record StoredStream(StoredTopic topic, Optional<StoredSegment> segment, boolean isPacked) {
 
     /** Empty if no node calls a stream so. */
     public static Optional<StoredStream> named(String stream) {
         try {
             return SegmentStreams.topicOf(stream)
-                    .map(topic -> new StoredStream(topic, SegmentStreams.segmentOf(stream)));
+                    .map(
+                            topic ->
+                                    new StoredStream(
+                                            topic,
+                                            SegmentStreams.segmentOf(stream),
+                                            SegmentStreams.packedIn(stream).isPresent()));
         } catch (NumberFormatException notOfANode) {
             return Optional.empty();
         }
+    }
+
+    /** The entries in one block of a packed stream; none in its header and its index. */
+    public static List<Entry> entriesIn(ByteBuffer block) {
+        StoredBlock stored = StoredBlock.copyOf(block);
+        var entries = new ArrayList<Entry>();
+        if (stored.kind() == StoredBlock.ENTRIES) {
+            PackedBlock.decode(stored)
+                    .visit(
+                            0,
+                            (offset, millis, entry) ->
+                                    entries.add(new Entry(offset, millis, entry.slice())));
+        }
+        return entries;
     }
 
     /**

@@ -11,6 +11,12 @@ public final class ZstdLibrary {
     /** The Maven coordinates of the library. */
     public static final String ARTIFACT = "com.github.luben:zstd-jni";
 
+    /** What to do if the library is not usable. */
+    public static final String ADVICE =
+            "add "
+                    + ARTIFACT
+                    + " to the class path, and check that java.io.tmpdir is writable and allows executable files";
+
     private static final int LEVEL = 3;
     private static final boolean IS_USABLE = survivesRoundTrip();
 

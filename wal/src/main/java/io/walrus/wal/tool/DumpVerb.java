@@ -1,6 +1,6 @@
 package io.walrus.wal.tool;
 
-import io.walrus.wal.format.FrameFormat;
+import io.walrus.wal.Entry;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
@@ -26,7 +26,7 @@ final class DumpVerb {
             if (left > 0) {
                 var scan = new TopicScan(log, topic, findings);
                 scan.run(
-                        arguments.from(),
+                        topic.words().blocks().isPresent() ? 0 : arguments.from(),
                         (bytes, at) -> {
                             print(topic, bytes, at);
                             if (left == 0) {
@@ -37,26 +37,16 @@ final class DumpVerb {
         }
     }
 
-    /** A frame holds one payload, or the lengths of some and then those. */
     private void print(Topic topic, ByteBuffer bytes, int frame) {
         long from = Math.max(arguments.from(), topic.stream().startOffset());
-        int count = FrameFormat.count(bytes, frame);
-        int lengths = frame + FrameFormat.HEADER_BYTES;
-        boolean batch = FrameFormat.isBatch(bytes, frame);
-        int at = batch ? lengths + count * FrameFormat.LENGTH_BYTES : lengths;
-        for (int n = 0; n < count && left > 0; n++) {
-            int length =
-                    batch
-                            ? bytes.getInt(lengths + n * FrameFormat.LENGTH_BYTES)
-                            : frame + FrameFormat.frameBytes(bytes, frame) - at;
-            long offset = FrameFormat.firstOffset(bytes, frame) + n;
-            if (from <= offset) {
-                ByteBuffer payload = topic.words().payload().apply(bytes.slice(at, length));
-                long timestampMillis = FrameFormat.timestampMillis(bytes, frame);
-                out.println(print.line(topic.words(), offset, timestampMillis, payload));
+        for (Entry entry : topic.entriesIn(bytes, frame)) {
+            if (from <= entry.offset() && left > 0) {
+                ByteBuffer payload = topic.words().payload().apply(entry.payload());
+                out.println(
+                        print.line(
+                                topic.words(), entry.offset(), entry.timestampMillis(), payload));
                 left--;
             }
-            at += length;
         }
     }
 }

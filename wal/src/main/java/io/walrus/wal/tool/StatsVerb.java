@@ -1,9 +1,12 @@
 package io.walrus.wal.tool;
 
+import io.walrus.wal.Entry;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Prints how much there is, per topic and in all. Bytes are those of payloads unless it says so.
@@ -39,7 +42,7 @@ final class StatsVerb {
         }
         TopicScan.Totals all = log.sharedTotals();
         for (Topic topic : topics) {
-            TopicScan.Totals totals = new TopicScan(log, topic, findings).run(0, (bytes, at) -> {});
+            TopicScan.Totals totals = scan(new TopicScan(log, topic, findings), topic);
             all = all.plus(totals);
             if (json) {
                 out.println(jsonOf(topic, totals));
@@ -50,6 +53,30 @@ final class StatsVerb {
         if (!json) {
             total(all, log.journalFiles());
         }
+    }
+
+    /** A stream of blocks is counted by the entries in them. */
+    private static TopicScan.Totals scan(TopicScan scan, Topic topic) throws IOException {
+        if (topic.words().blocks().isEmpty()) {
+            return scan.run(0, (bytes, at) -> {});
+        }
+        var lengths = new LongSummaryStatistics();
+        var end = new AtomicLong();
+        TopicScan.Totals stored =
+                scan.run(
+                        0,
+                        (bytes, at) -> {
+                            for (Entry entry : topic.entriesIn(bytes, at)) {
+                                lengths.accept(entry.payload().remaining());
+                                end.set(entry.offset() + 1);
+                            }
+                        });
+        return new TopicScan.Totals(
+                stored.files(),
+                stored.fileBytes(),
+                lengths.getCount(),
+                lengths.getSum(),
+                end.get());
     }
 
     private void row(Topic topic, TopicScan.Totals totals) {

@@ -1,5 +1,6 @@
 package io.walrus.wal.tool;
 
+import io.walrus.wal.Entry;
 import io.walrus.wal.WalException;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.RealDisk;
@@ -7,6 +8,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
@@ -60,8 +62,20 @@ public final class WalTool {
      *     whole topic
      * @param payload extracts the user's data from a stored payload. It must not throw, and must
      *     return a payload that it does not recognize unchanged.
+     * @param blocks set if the stream stores blocks of your entries, for example to compress them.
+     *     It returns the entries in a block, which {@code dump} and {@code stats} then show
+     *     instead.
      */
-    public record StreamWords(String topic, String part, UnaryOperator<ByteBuffer> payload) {
+    public record StreamWords(
+            String topic,
+            String part,
+            UnaryOperator<ByteBuffer> payload,
+            Optional<Function<ByteBuffer, List<Entry>>> blocks) {
+
+        /** Creates the description of a stream that does not store blocks. */
+        public StreamWords(String topic, String part, UnaryOperator<ByteBuffer> payload) {
+            this(topic, part, payload, Optional.empty());
+        }
 
         /** Returns a description that displays a stream's name and payloads as they are stored. */
         public static StreamWords plain(String name) {
