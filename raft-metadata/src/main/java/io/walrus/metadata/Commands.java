@@ -157,6 +157,9 @@ final class Commands {
         if (command instanceof GiveUpSegment giveUp) {
             return LossCommands.giveUp(state, giveUp);
         }
+        if (command instanceof CompactionCommand compaction) {
+            return CompactionCommands.apply(state, compaction);
+        }
         if (command instanceof UseSegment use) {
             return SegmentCommands.use(state, use);
         }

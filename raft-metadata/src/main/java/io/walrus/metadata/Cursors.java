@@ -1,6 +1,5 @@
 package io.walrus.metadata;
 
-import java.util.Optional;
 
 /** The rule of cursors: they move to places that exist, and never back by accident. */
 final class Cursors {
@@ -17,12 +16,9 @@ final class Cursors {
         if (topic.isRemoved(cursor.segment())) {
             return true;
         }
-        Optional<SegmentMetadata> segment = topic.segment(cursor.segment());
-        if (segment.isEmpty()) {
-            return false;
-        }
-        return segment.get().count().isEmpty()
-                || cursor.offset() <= segment.get().count().getAsLong();
+        return topic.partFrom(cursor.segment())
+                .filter(part -> part.offsetOf(cursor) <= part.count().orElse(Long.MAX_VALUE))
+                .isPresent();
     }
 
     /** The topic with its cursor at that place, or where it was if that is further on. */

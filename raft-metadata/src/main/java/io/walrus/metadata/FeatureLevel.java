@@ -29,8 +29,8 @@ import java.util.concurrent.CompletionStage;
  * {@linkplain SegmentMetadata#isUnused() unused} segments.</td></tr>
  * <tr><td>8</td><td>Zones and other {@link NodeTraits}, the removal of surplus replicas, the deletion of named cursors, and restores
  * from a backup.</td></tr>
- * <tr><td>9</td><td>Segments that an operator has given up, and restores into a cluster that is in
- * use.</td></tr>
+ * <tr><td>9</td><td>Segments that an operator has given up, restores into a cluster that is in
+ * use, and compressed and compacted segments.</td></tr>
  * </table>
  */
 public final class FeatureLevel {

@@ -77,6 +77,7 @@ public sealed interface MetadataCommand
                     OperationsCommand.DropReplica,
                     RestoreSegment,
                     GiveUpSegment,
+                    CompactionCommand,
                     RemoveSegments {}
 
     /**
@@ -453,14 +454,21 @@ public sealed interface MetadataCommand
      * command is refused if no other store has them.
      *
      * @param holds true to add the replica, false to remove it
+     * @param generation the command is refused if the segment has another one
      */
-    record ChangeReplica(SegmentId segment, long topicId, Replica replica, boolean holds)
+    record ChangeReplica(
+            SegmentId segment, long topicId, Replica replica, boolean holds, long generation)
             implements OfSegments {
         public ChangeReplica {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(replica, "replica");
         }
 
+        /** Creates the command for a segment that is not compacted. */
+        public ChangeReplica(SegmentId segment, long topicId, Replica replica, boolean holds) {
+            this(segment, topicId, replica, holds, 0);
+        }
+
         @Override
         public Optional<String> about() {
             return Optional.of(segment.topic());
@@ -468,18 +476,26 @@ public sealed interface MetadataCommand
 
         @Override
         public int featureLevel() {
-            return FeatureLevel.REPLICAS;
+            return generation > 0 ? FeatureLevel.RECOVERY : FeatureLevel.REPLICAS;
         }
     }
 
     /**
      * A store has found all entries of a sealed segment in its log, as after a restore from a
      * backup. Unlike {@link ChangeReplica}, it needs no other store that has them.
+     *
+     * @param generation the command is refused if the segment has another one
      */
-    record RestoreSegment(SegmentId segment, long topicId, Replica replica) implements OfSegments {
+    record RestoreSegment(SegmentId segment, long topicId, Replica replica, long generation)
+            implements OfSegments {
         public RestoreSegment {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(replica, "replica");
+        }
+
+        /** Creates the command for a segment that is not compacted. */
+        public RestoreSegment(SegmentId segment, long topicId, Replica replica) {
+            this(segment, topicId, replica, 0);
         }
 
         @Override
@@ -489,7 +505,7 @@ public sealed interface MetadataCommand
 
         @Override
         public int featureLevel() {
-            return FeatureLevel.RESTORE;
+            return generation > 0 ? FeatureLevel.RECOVERY : FeatureLevel.RESTORE;
         }
     }
 
@@ -524,7 +540,7 @@ public sealed interface MetadataCommand
      * cursor still needs them. It is also refused if one of the segments is not sealed, unless that
      * segment is lost and the cluster uses {@link FeatureLevel#SIZES}.
      *
-     * @param before the first segment to keep
+     * @param before the first segment to keep; if it was merged, all of the merged segment stays
      * @param rule the retention rule on which the removal is based
      */
     record RemoveSegments(String topic, long topicId, int before, RetentionRule rule)

@@ -143,7 +143,11 @@ final class PartitionCommands {
         return settings.equals(topic.settings())
                 ? Commands.unchanged(state)
                 : Commands.changed(
-                        state.withEachPartition(topic, one -> one.withSettings(settings)));
+                        state.withEachPartition(
+                                topic,
+                                one ->
+                                        CompactionCommands.afterSettings(
+                                                one.withSettings(settings))));
     }
 
     private static Transition trim(ClusterMetadata state, Trim command) {
@@ -151,7 +155,7 @@ final class PartitionCommands {
         if (topic == null) {
             return TopicCommands.gone(state, command.topic());
         }
-        TrimPoint start = command.start();
+        TrimPoint start = topic.placed(command.start());
         if (start.offset() <= topic.startOffset()
                 || start.place().compareTo(topic.beginning()) <= 0) {
             return Commands.unchanged(state);

@@ -119,7 +119,7 @@ final class RestoreCommands {
         for (int i = 1; i < segments.size(); i++) {
             SegmentMetadata before = segments.get(i - 1);
             SegmentMetadata next = segments.get(i);
-            if (next.number() != before.number() + 1
+            if (!follows(next, before)
                     || before.endOffset().isEmpty()
                     || !before.endOffset().equals(next.baseOffset())
                     || next.epoch() < before.epoch()) {
@@ -127,6 +127,12 @@ final class RestoreCommands {
             }
         }
         return segments.get(segments.size() - 1).state() == SegmentState.OPEN;
+    }
+
+    private static boolean follows(SegmentMetadata next, SegmentMetadata before) {
+        return before.compacted().isPresent()
+                ? next.number() > before.number() && before.partFrom(next.number()).isEmpty()
+                : next.number() == before.number() + 1;
     }
 
     static Transition finish(ClusterMetadata state, FinishRestore command) {
@@ -226,7 +232,7 @@ final class RestoreCommands {
                 SegmentCommands.open(
                                 state, last.number(), last.baseOffset(), last.epoch(), placement)
                         .withUnused(!partition.isInternal()));
-        return partition.withSegments(segments);
+        return CompactionCommands.stopped(partition.withSegments(segments));
     }
 
     private static Optional<Transition> checkPending(ClusterMetadata state, String backupId) {

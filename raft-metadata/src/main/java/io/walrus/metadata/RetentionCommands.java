@@ -36,25 +36,29 @@ final class RetentionCommands {
         if (topic == null) {
             return TopicCommands.gone(state, command.topic());
         }
-        if (command.before() <= topic.firstSegment().number()) {
+        // A merged segment stays as long as one of its parts does.
+        int before =
+                topic.partFrom(command.before())
+                        .map(part -> part.segment().number())
+                        .orElse(command.before());
+        if (before <= topic.firstSegment().number()) {
             return Commands.unchanged(state);
         }
         RetentionRule rule = state.retentionOf(topic);
-        boolean isTrimmed =
-                topic.isBehind(topic.beginning(), command.before()) && topic.trim().isPresent();
+        boolean isTrimmed = topic.isBehind(topic.beginning(), before) && topic.trim().isPresent();
         if (!isTrimmed && !rule.equals(command.rule())) {
             return Commands.refused(state, RefusalCode.WRONG_STATE, command.rule(), rule);
         }
-        if (command.before() > topic.lastSegment().number()) {
+        if (before > topic.lastSegment().number()) {
             return Commands.refused(
                     state,
                     RefusalCode.UNKNOWN_SEGMENT,
-                    "segment " + command.before() + ", which stays",
+                    "segment " + before + ", which stays",
                     "last is " + topic.lastSegment().number());
         }
         Optional<SegmentMetadata> unsealed =
                 topic.segments().stream()
-                        .filter(segment -> segment.number() < command.before())
+                        .filter(segment -> segment.number() < before)
                         .filter(segment -> segment.state() != SegmentState.SEALED)
                         .filter(segment -> !segment.mayBeRemovedUnsealed(state))
                         .findFirst();
@@ -65,17 +69,16 @@ final class RetentionCommands {
         Optional<Map.Entry<String, CursorPosition>> reader =
                 topic.namedCursors().entrySet().stream()
                         .filter(cursor -> rule.unread() && !isTrimmed)
-                        .filter(cursor -> !topic.isBehind(cursor.getValue(), command.before()))
+                        .filter(cursor -> !topic.isBehind(cursor.getValue(), before))
                         .findFirst();
         return reader.isPresent()
                 ? Commands.refused(
                         state,
                         RefusalCode.CURSOR_BEHIND,
-                        "every cursor at segment " + command.before() + " or later",
+                        "every cursor at segment " + before + " or later",
                         reader.get())
                 : Commands.changed(
                         state.withTopic(
-                                SegmentCommands.countedAsEmpty(topic, command.before())
-                                        .beginningAt(command.before())));
+                                SegmentCommands.countedAsEmpty(topic, before).beginningAt(before)));
     }
 }

@@ -353,8 +353,8 @@ final class SegmentCommands {
      */
     static TopicMetadata countedAsEmpty(TopicMetadata topic, int before) {
         TopicMetadata counted = topic;
-        for (int number = topic.firstSegment().number(); number < before; number++) {
-            SegmentMetadata segment = counted.segment(number).orElseThrow();
+        for (int at = 0; at < topic.indexUpTo(before); at++) {
+            SegmentMetadata segment = counted.segments().get(at);
             if (segment.state() != SegmentState.SEALED) {
                 counted = replaced(counted, segment.sealed(0, List.of()), topic.cursor());
             }
@@ -365,7 +365,12 @@ final class SegmentCommands {
     static Transition restore(ClusterMetadata state, MetadataCommand.RestoreSegment command) {
         return changeReplica(
                 state,
-                new ChangeReplica(command.segment(), command.topicId(), command.replica(), true),
+                new ChangeReplica(
+                        command.segment(),
+                        command.topicId(),
+                        command.replica(),
+                        true,
+                        command.generation()),
                 true);
     }
 
@@ -396,7 +401,13 @@ final class SegmentCommands {
                     others);
         }
         return changeReplica(
-                state, new ChangeReplica(command.segment(), command.topicId(), dropped, false));
+                state,
+                new ChangeReplica(
+                        command.segment(),
+                        command.topicId(),
+                        dropped,
+                        false,
+                        command.generation()));
     }
 
     private static Transition changeReplica(
@@ -409,6 +420,13 @@ final class SegmentCommands {
         if (segment.state() != SegmentState.SEALED) {
             return Commands.refused(
                     state, RefusalCode.WRONG_STATE, SegmentState.SEALED, segment.state());
+        }
+        if (segment.generation() != command.generation()) {
+            return Commands.refused(
+                    state,
+                    RefusalCode.WRONG_STATE,
+                    "generation " + command.generation(),
+                    "generation " + segment.generation());
         }
         Replica replica = command.replica();
         if (segment.isAt(replica.node(), replica.storeId()) == command.holds()) {
@@ -430,8 +448,12 @@ final class SegmentCommands {
         if (command.holds()) {
             holders.add(replica);
         }
+        TopicMetadata next = replaced(topic, segment.heldBy(holders), topic.cursor());
         return Commands.changed(
-                state.withTopic(replaced(topic, segment.heldBy(holders), topic.cursor())));
+                state.withTopic(
+                        segment.isGivenUp()
+                                ? CompactionCommands.afterReturnOf(segment, next)
+                                : next));
     }
 
     static SegmentMetadata open(
@@ -477,7 +499,7 @@ final class SegmentCommands {
     static TopicMetadata replaced(
             TopicMetadata topic, SegmentMetadata changed, CursorPosition cursor) {
         List<SegmentMetadata> segments = new ArrayList<>(topic.segments());
-        int at = changed.number() - topic.firstSegment().number();
+        int at = topic.indexUpTo(changed.number());
         segments.set(at, changed);
         for (int i = at + 1; i < segments.size(); i++) {
             OptionalLong base = segments.get(i - 1).endOffset();

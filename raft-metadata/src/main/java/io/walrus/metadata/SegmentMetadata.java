@@ -8,12 +8,14 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
  * The metadata of one segment.
  *
- * @param number the segment's number within its topic, starting at 1
+ * @param number the segment's number within its topic, starting at 1; a merged segment has the
+ *     number of its first input
  * @param baseOffset the topic offset of its first entry; empty while the entry count of an earlier
  *     segment is unknown
  * @param state whether the segment is open, sealing or sealed
@@ -23,7 +25,8 @@ import java.util.stream.IntStream;
  * @param leaderBoot the boot of that store when the segment was opened; a restarted leader never
  *     resumes writing
  * @param replicas the nodes that hold a replica, including the leader
- * @param count the exact number of entries; present if and only if the segment is sealed
+ * @param count the exact number of offsets, including holes; present if and only if the segment is
+ *     sealed
  * @param stores the store of each replica, in the same order; empty if only the leader's store has
  *     the entries
  * @param size the size recorded with the seal; empty before the seal, or if the cluster or the
@@ -31,6 +34,7 @@ import java.util.stream.IntStream;
  * @param isUnused whether the segment is open and no store has anything of it; such a segment is
  *     moved to another leader instead of being sealed, until {@link UseSegment} is applied
  * @param loss what an operator has given up of the segment
+ * @param compacted what compaction has left of the segment; empty if it is as it was written
  */
 public record SegmentMetadata(
         int number,
@@ -45,7 +49,8 @@ public record SegmentMetadata(
         List<String> stores,
         Optional<SegmentSize> size,
         boolean isUnused,
-        Loss loss) {
+        Loss loss,
+        Optional<Compacted> compacted) {
 
     /** The only replica of a segment that was given up. No member has this store. */
     private static final Replica NOWHERE = new Replica(0, "none");
@@ -71,6 +76,43 @@ public record SegmentMetadata(
                             + " with "
                             + count);
         }
+        if (compacted.isPresent() && !fits(compacted.get(), number, count.orElse(-1))) {
+            throw new IllegalArgumentException(
+                    "a compacted segment must be sealed and contain its parts and records, got segment %d with %s and %s"
+                            .formatted(number, count, compacted.get()));
+        }
+    }
+
+    /** Creates a segment that is not compacted. */
+    public SegmentMetadata(
+            int number,
+            OptionalLong baseOffset,
+            SegmentState state,
+            long epoch,
+            int leaderNode,
+            String leaderStore,
+            long leaderBoot,
+            List<Integer> replicas,
+            OptionalLong count,
+            List<String> stores,
+            Optional<SegmentSize> size,
+            boolean isUnused,
+            Loss loss) {
+        this(
+                number,
+                baseOffset,
+                state,
+                epoch,
+                leaderNode,
+                leaderStore,
+                leaderBoot,
+                replicas,
+                count,
+                stores,
+                size,
+                isUnused,
+                loss,
+                Optional.empty());
     }
 
     /** Creates a segment of which nothing was given up. */
@@ -189,6 +231,82 @@ public record SegmentMetadata(
         return baseOffset.isPresent() && count.isPresent()
                 ? OptionalLong.of(baseOffset.getAsLong() + count.getAsLong())
                 : OptionalLong.empty();
+    }
+
+    /** Returns the pass of compaction that wrote the segment, or 0 if it is as it was written. */
+    public long generation() {
+        return compacted.isPresent() ? compacted.get().generation() : 0;
+    }
+
+    /**
+     * Returns the number of entries of a sealed segment without its holes, or 0 before the seal.
+     */
+    public long records() {
+        return compacted.isPresent() ? compacted.get().records() : count.orElse(0);
+    }
+
+    /** Returns the segment's parts. One that is not compacted is its own only part. */
+    public List<Compacted.Part> parts() {
+        return compacted.isPresent()
+                ? compacted.get().parts()
+                : List.of(new Compacted.Part(number, 0));
+    }
+
+    /** Returns the place of an offset in the stored segment. The end belongs to the last part. */
+    public CursorPosition placeOf(long storedOffset) {
+        if (compacted.isEmpty()) {
+            return new CursorPosition(number, storedOffset);
+        }
+        List<Compacted.Part> parts = parts();
+        Compacted.Part part = parts.get(lastMatch(parts, one -> one.start() <= storedOffset));
+        return new CursorPosition(part.number(), storedOffset - part.start());
+    }
+
+    /** Returns the first part with that number or a higher one. */
+    Optional<SegmentPart> partFrom(int lowest) {
+        if (compacted.isEmpty()) {
+            return number < lowest
+                    ? Optional.empty()
+                    : Optional.of(new SegmentPart(number, this, 0, count));
+        }
+        List<Compacted.Part> parts = parts();
+        int at = lastMatch(parts, one -> one.number() < lowest) + 1;
+        if (at == parts.size()) {
+            return Optional.empty();
+        }
+        long start = parts.get(at).start();
+        return Optional.of(
+                new SegmentPart(
+                        parts.get(at).number(),
+                        this,
+                        start,
+                        OptionalLong.of(endOfPart(at) - start)));
+    }
+
+    long endOfPart(int index) {
+        return index + 1 < parts().size() ? parts().get(index + 1).start() : count.orElseThrow();
+    }
+
+    /** Returns the index of the last element of the prefix that matches, or -1, by bisection. */
+    static <T> int lastMatch(List<T> sorted, Predicate<T> matches) {
+        int low = -1;
+        int high = sorted.size() - 1;
+        while (low < high) {
+            int middle = (low + high + 1) >>> 1;
+            if (matches.test(sorted.get(middle))) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return low;
+    }
+
+    private static boolean fits(Compacted compacted, int number, long count) {
+        List<Compacted.Part> parts = compacted.parts();
+        return parts.get(0).number() >= number
+                && parts.get(parts.size() - 1).start() <= count
+                && compacted.records() <= count;
     }
 
     /** Returns whether more than one store receives or holds the entries. */
@@ -357,7 +475,7 @@ public record SegmentMetadata(
      */
     @Override
     public String toString() {
-        return "SegmentMetadata[number=%s, baseOffset=%s, state=%s, epoch=%s, leaderNode=%s, leaderStore=%s, leaderBoot=%s, replicas=%s, count=%s, stores=%s%s%s%s]"
+        return "SegmentMetadata[number=%s, baseOffset=%s, state=%s, epoch=%s, leaderNode=%s, leaderStore=%s, leaderBoot=%s, replicas=%s, count=%s, stores=%s%s%s%s%s]"
                 .formatted(
                         number,
                         baseOffset,
@@ -371,7 +489,8 @@ public record SegmentMetadata(
                         stores,
                         size.isPresent() ? ", size=" + size : "",
                         isUnused ? ", isUnused=true" : "",
-                        loss == Loss.NONE ? "" : ", loss=" + loss);
+                        loss == Loss.NONE ? "" : ", loss=" + loss,
+                        compacted.isPresent() ? ", generation=" + generation() : "");
     }
 
     SegmentMetadata sealing(long newEpoch) {
@@ -460,6 +579,15 @@ public record SegmentMetadata(
                 });
     }
 
+    /**
+     * Returns this segment as the result of compaction.
+     *
+     * @throws IllegalArgumentException if it is not sealed, or does not contain the parts
+     */
+    public SegmentMetadata withCompacted(Compacted result) {
+        return edited(draft -> draft.compacted = Optional.of(result));
+    }
+
     private SegmentMetadata edited(Consumer<Draft> change) {
         var draft = new Draft();
         change.accept(draft);
@@ -481,6 +609,7 @@ public record SegmentMetadata(
         Optional<SegmentSize> size = SegmentMetadata.this.size;
         boolean isUnused = SegmentMetadata.this.isUnused;
         Loss loss = SegmentMetadata.this.loss;
+        Optional<Compacted> compacted = SegmentMetadata.this.compacted;
 
         SegmentMetadata build() {
             return new SegmentMetadata(
@@ -496,7 +625,8 @@ public record SegmentMetadata(
                     stores,
                     size,
                     isUnused,
-                    loss);
+                    loss,
+                    compacted);
         }
     }
 }

@@ -3,7 +3,7 @@ package io.walrus.metadata;
 /**
  * The size and age of a segment's entries.
  *
- * @param entries the number of readable entries
+ * @param entries the number of offsets, which includes the holes of a compacted segment
  * @param bytes the disk space used by one replica
  * @param oldestMillis when the first entry was appended, in milliseconds since the epoch; 0 if
  *     there are no entries

@@ -16,7 +16,8 @@ import java.util.function.Consumer;
  *
  * @param name the {@linkplain TopicName#ofPartition stored name} of the partition
  * @param id distinguishes the topic from a deleted one with the same name; never reused
- * @param segments the retained segments, numbered consecutively; only the last can be open
+ * @param segments the retained segments in order; only the last can be open, and the numbers have
+ *     gaps only where compaction has merged segments
  * @param cursor the latest checkpoint of the shared cursor; the segment's leader may be ahead of it
  * @param namedCursors the position of each named cursor, by name
  * @param reads the read rule of the shared cursor
@@ -28,6 +29,7 @@ import java.util.function.Consumer;
  * @param settings see {@link TopicSettings}
  * @param trim the latest trim, if any; readers use {@link #beginning()} and {@link #startOffset()}
  * @param producers the latest producer checkpoint, if any
+ * @param compaction how far compaction has come; empty before its first pass
  */
 public record TopicMetadata(
         String name,
@@ -42,7 +44,8 @@ public record TopicMetadata(
         int partitions,
         SortedMap<String, String> settings,
         Optional<TrimPoint> trim,
-        Optional<ProducerCheckpoint> producers) {
+        Optional<ProducerCheckpoint> producers,
+        Optional<CompactionState> compaction) {
 
     /** The maximum number of removed segments whose entry counts are remembered. */
     static final int REMOVED_MAX = 100;
@@ -54,6 +57,7 @@ public record TopicMetadata(
         Objects.requireNonNull(retention, "retention");
         Objects.requireNonNull(trim, "trim");
         Objects.requireNonNull(producers, "producers");
+        Objects.requireNonNull(compaction, "compaction");
         settings = TopicSettings.checked(settings);
         segments = List.copyOf(segments);
         removedCounts = List.copyOf(removedCounts);
@@ -64,6 +68,38 @@ public record TopicMetadata(
         if (segments.isEmpty()) {
             throw new IllegalArgumentException("a topic must have at least one segment: " + name);
         }
+    }
+
+    /** Creates a topic that was never compacted. */
+    public TopicMetadata(
+            String name,
+            long id,
+            List<SegmentMetadata> segments,
+            CursorPosition cursor,
+            SortedMap<String, CursorPosition> namedCursors,
+            ReadRule reads,
+            int replicas,
+            Optional<RetentionRule> retention,
+            List<Long> removedCounts,
+            int partitions,
+            SortedMap<String, String> settings,
+            Optional<TrimPoint> trim,
+            Optional<ProducerCheckpoint> producers) {
+        this(
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers,
+                Optional.empty());
     }
 
     /** Creates a topic with one partition and no settings. */
@@ -159,11 +195,41 @@ public record TopicMetadata(
         return edited(draft -> draft.producers = Optional.of(next));
     }
 
+    /** Returns this topic with another state of compaction. */
+    public TopicMetadata withCompaction(CompactionState next) {
+        return edited(draft -> draft.compaction = Optional.of(next));
+    }
+
+    /** Replaces the segments with ones that have other parts, and keeps the start offset. */
+    TopicMetadata withCompactedSegments(List<SegmentMetadata> next) {
+        TopicMetadata changed = withSegments(next);
+        return isTrimRetained()
+                ? changed.withTrim(changed.placed(new TrimPoint(startOffset(), beginning())))
+                : changed;
+    }
+
+    /** Gives a point in a compacted segment the place that its topic offset has now. */
+    TrimPoint placed(TrimPoint point) {
+        int at = indexUpTo(point.place().segment());
+        if (at < 0 || segments.get(at).compacted().isEmpty()) {
+            return point;
+        }
+        SegmentMetadata segment = segments.get(at);
+        long base = segment.baseOffset().orElseThrow();
+        long offset = Math.max(0, Math.min(point.offset() - base, segment.count().orElseThrow()));
+        return new TrimPoint(base + offset, segment.placeOf(offset));
+    }
+
     /** Without the segments before that one, which are sealed. */
     TopicMetadata beginningAt(int number) {
-        int removed = number - firstSegment().number();
+        int removed = indexUpTo(number);
         List<Long> counts = new ArrayList<>(removedCounts);
-        segments.subList(0, removed).forEach(segment -> counts.add(segment.count().getAsLong()));
+        for (int one = Math.max(firstSegment().number(), number - REMOVED_MAX);
+                one < number;
+                one++) {
+            SegmentPart part = partFrom(one).orElseThrow();
+            counts.add(part.number() == one ? part.count().getAsLong() : 0);
+        }
         return edited(
                 draft -> {
                     draft.segments = segments.subList(removed, segments.size());
@@ -204,7 +270,7 @@ public record TopicMetadata(
         }
         // Unless every append is synced, a power failure can shorten the segment after the trim.
         CursorPosition place = trim.orElseThrow().place();
-        OptionalLong count = segment(place.segment()).orElseThrow().count();
+        OptionalLong count = partFrom(place.segment()).orElseThrow().count();
         return place.within(place.segment(), count.orElse(Long.MAX_VALUE));
     }
 
@@ -229,7 +295,7 @@ public record TopicMetadata(
     /**
      * Returns the number of removed or trimmed entries that a reader at the given position has
      * missed. The result is a lower bound if the position is more than {@value #REMOVED_MAX}
-     * segments before the first retained one.
+     * segments before the first retained one. Holes among them count as entries.
      */
     public long missedFrom(CursorPosition place) {
         int first = firstSegment().number() - removedCounts.size();
@@ -239,14 +305,9 @@ public record TopicMetadata(
             missed += Math.max(0, removedCounts.get(at) - read);
         }
         CursorPosition start = beginning();
-        for (int number = Math.max(place.segment(), firstSegment().number());
-                number <= start.segment();
-                number++) {
-            long end =
-                    number == start.segment()
-                            ? start.offset()
-                            : segment(number).orElseThrow().count().orElse(0);
-            missed += Math.max(0, end - (number == place.segment() ? place.offset() : 0));
+        for (SegmentPart part : partsBetween(place.segment(), start.segment() + 1)) {
+            long end = part.number() == start.segment() ? start.offset() : part.count().orElse(0);
+            missed += Math.max(0, end - part.offsetOf(place));
         }
         return missed;
     }
@@ -259,13 +320,10 @@ public record TopicMetadata(
     private long givenUpBetween(CursorPosition from, CursorPosition to) {
         CursorPosition start = from.compareTo(beginning()) < 0 ? beginning() : from;
         long entries = 0;
-        for (int number = start.segment(); number < to.segment(); number++) {
-            long count =
-                    segment(number)
-                            .filter(SegmentMetadata::isGivenUp)
-                            .map(one -> one.count().orElseThrow())
-                            .orElse(0L);
-            entries += Math.max(0, count - (number == start.segment() ? start.offset() : 0));
+        for (SegmentPart part : partsBetween(start.segment(), to.segment())) {
+            if (part.segment().isGivenUp()) {
+                entries += Math.max(0, part.count().orElseThrow() - part.offsetOf(start));
+            }
         }
         return entries;
     }
@@ -283,11 +341,17 @@ public record TopicMetadata(
      */
     public boolean isBehind(CursorPosition place, int number) {
         return place.segment() >= number
-                || place.segment() == number - 1
-                        && segment(place.segment())
-                                .filter(last -> last.count().isPresent())
-                                .filter(last -> place.offset() >= last.count().getAsLong())
-                                .isPresent();
+                || partFrom(place.segment())
+                        .filter(
+                                part ->
+                                        part.number() >= number
+                                                || part.endsBy(place)
+                                                        && numberAfter(part) >= number)
+                        .isPresent();
+    }
+
+    private int numberAfter(SegmentPart part) {
+        return partFrom(part.number() + 1).map(SegmentPart::number).orElse(part.number() + 1);
     }
 
     /**
@@ -303,10 +367,93 @@ public record TopicMetadata(
         return segments.get(segments.size() - 1);
     }
 
-    /** Returns the given segment, or empty if it does not exist yet or has been removed. */
+    /**
+     * Returns the stored segment with that number, or empty if it does not exist yet, or has been
+     * removed or {@linkplain #isMerged merged}. Use {@link #partFrom} for the number in a place.
+     */
     public Optional<SegmentMetadata> segment(int number) {
-        int at = number - firstSegment().number();
-        return 0 <= at && at < segments.size() ? Optional.of(segments.get(at)) : Optional.empty();
+        int at = indexUpTo(number);
+        return at >= 0 && segments.get(at).number() == number
+                ? Optional.of(segments.get(at))
+                : Optional.empty();
+    }
+
+    /** Returns the first stored segment with a higher number. */
+    public Optional<SegmentMetadata> segmentAfter(int number) {
+        int at = indexUpTo(number) + 1;
+        return at < segments.size() ? Optional.of(segments.get(at)) : Optional.empty();
+    }
+
+    /** Returns the last stored segment with a lower number. */
+    public Optional<SegmentMetadata> segmentBefore(int number) {
+        int at = indexUpTo(number - 1);
+        return at >= 0 ? Optional.of(segments.get(at)) : Optional.empty();
+    }
+
+    /** Returns whether compaction has merged the given segment into an earlier one. */
+    public boolean isMerged(int number) {
+        return !isRemoved(number) && number < lastSegment().number() && segment(number).isEmpty();
+    }
+
+    /**
+     * Returns the part that the segment number of a place refers to. That is the next part if
+     * compaction has dropped the one with this number. The result is empty if the segment does not
+     * exist yet or has been removed.
+     */
+    public Optional<SegmentPart> partFrom(int number) {
+        int at = indexUpTo(number);
+        if (at < 0) {
+            return Optional.empty();
+        }
+        Optional<SegmentPart> part = segments.get(at).partFrom(number);
+        return part.isPresent() || at + 1 == segments.size()
+                ? part
+                : segments.get(at + 1).partFrom(number);
+    }
+
+    /** Returns the retained parts whose numbers are in {@code [first, end)}. */
+    public List<SegmentPart> partsBetween(int first, int end) {
+        var parts = new ArrayList<SegmentPart>();
+        int number = Math.max(first, firstSegment().number());
+        while (number < end) {
+            SegmentPart part = partFrom(number).orElse(null);
+            if (part == null || part.number() >= end) {
+                break;
+            }
+            parts.add(part);
+            number = part.number() + 1;
+        }
+        return parts;
+    }
+
+    /**
+     * Returns whether compaction has replaced or abandoned that generation of a segment for good,
+     * so that a node may delete its copy. A view that lags behind returns false.
+     */
+    public boolean isSuperseded(int number, long generation) {
+        Optional<SegmentMetadata> segment = segment(number);
+        if (segment.isPresent() && segment.get().generation() == generation) {
+            return false;
+        }
+        if (generation == 0) {
+            return segment.isPresent() || isMerged(number);
+        }
+        CompactionState passes = compaction.orElse(CompactionState.NONE);
+        return generation < passes.generation()
+                || generation == passes.generation() && !passes.isRunning();
+    }
+
+    /** Returns the index of the last segment with that number or a lower one, or -1. */
+    int indexUpTo(int number) {
+        int last = segments.size() - 1;
+        if (number >= lastSegment().number()) {
+            return last;
+        }
+        // The newest segments are numbered consecutively, as are all unless they were merged.
+        long at = (long) last - lastSegment().number() + number;
+        return at >= 0 && segments.get((int) at).number() == number
+                ? (int) at
+                : SegmentMetadata.lastMatch(segments, segment -> segment.number() <= number);
     }
 
     /** Returns the latest epoch of the topic. */
@@ -367,6 +514,7 @@ public record TopicMetadata(
         SortedMap<String, String> settings = TopicMetadata.this.settings;
         Optional<TrimPoint> trim = TopicMetadata.this.trim;
         Optional<ProducerCheckpoint> producers = TopicMetadata.this.producers;
+        Optional<CompactionState> compaction = TopicMetadata.this.compaction;
 
         TopicMetadata build() {
             return new TopicMetadata(
@@ -382,7 +530,8 @@ public record TopicMetadata(
                     partitions,
                     settings,
                     trim,
-                    producers);
+                    producers,
+                    compaction);
         }
     }
 }

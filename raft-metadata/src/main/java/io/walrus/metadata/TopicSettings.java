@@ -88,6 +88,11 @@ public final class TopicSettings {
         return isCompacted(settings) && !isCompactionEnabled(settings);
     }
 
+    /** Returns how long a tombstone stays after its first cleaning. Kafka's default is a day. */
+    public static long tombstoneMillis(Map<String, String> settings) {
+        return number(settings, TOMBSTONE_MILLIS, 86_400_000);
+    }
+
     /** Returns whether sealed segments may be compressed. */
     public static boolean isCompressionEnabled(Map<String, String> settings) {
         return !"uncompressed".equals(settings.get(COMPRESSION_TYPE));

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.walrus.metadata.Compacted;
+import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.ProducerCheckpoint;
@@ -69,6 +71,7 @@ final class TopicParser {
         SortedMap<String, String> settings = Collections.emptySortedMap();
         Optional<TrimPoint> trim = Optional.empty();
         Optional<ProducerCheckpoint> producers = Optional.empty();
+        Optional<CompactionState> compaction = Optional.empty();
         expect(JsonToken.START_OBJECT);
         while (nextField()) {
             switch (parser.currentName()) {
@@ -85,6 +88,7 @@ final class TopicParser {
                 case "settings" -> settings = map(this::text);
                 case "trim" -> trim = optional(TrimPoint.class);
                 case "producers" -> producers = optional(ProducerCheckpoint.class);
+                case "compaction" -> compaction = optional(CompactionState.class);
                 default -> throw unknownField();
             }
         }
@@ -101,7 +105,8 @@ final class TopicParser {
                 partitions,
                 settings,
                 trim,
-                producers);
+                producers,
+                compaction);
     }
 
     @SuppressWarnings("NullableOptional") // Null is a missing field, and empty is a JSON null.
@@ -119,6 +124,7 @@ final class TopicParser {
         Optional<SegmentSize> size = Optional.empty();
         boolean isUnused = false;
         Loss loss = Loss.NONE;
+        Optional<Compacted> compacted = Optional.empty();
         expect(JsonToken.START_OBJECT);
         while (nextField()) {
             switch (parser.currentName()) {
@@ -135,6 +141,7 @@ final class TopicParser {
                 case "size" -> size = optional(SegmentSize.class);
                 case "isUnused" -> isUnused = parser.getBooleanValue();
                 case "loss" -> loss = Loss.valueOf(text());
+                case "compacted" -> compacted = optional(Compacted.class);
                 default -> throw unknownField();
             }
         }
@@ -151,7 +158,8 @@ final class TopicParser {
                 stores,
                 size,
                 isUnused,
-                loss);
+                loss,
+                compacted);
     }
 
     private CursorPosition position() throws IOException {

@@ -3,6 +3,9 @@ package io.walrus.metadata.codec;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.walrus.metadata.Compacted;
+import io.walrus.metadata.CompactionCommand;
+import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.KafkaAddress;
@@ -85,6 +88,13 @@ final class TypeNames {
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = UseSegment.class, name = "use-segment"),
         @JsonSubTypes.Type(value = GiveUpSegment.class, name = "give-up-segment"),
+        @JsonSubTypes.Type(
+                value = CompactionCommand.BeginCompaction.class,
+                name = "begin-compaction"),
+        @JsonSubTypes.Type(
+                value = CompactionCommand.PublishCompacted.class,
+                name = "publish-compacted"),
+        @JsonSubTypes.Type(value = CompactionCommand.EndCompaction.class, name = "end-compaction"),
         @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier"),
         @JsonSubTypes.Type(value = OperationsCommand.DropReplica.class, name = "drop-replica")
     })
@@ -125,8 +135,11 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> stores,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<SegmentSize> size,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isUnused,
-            @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = NoLoss.class)
-                    Loss loss) {}
+            @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = NoLoss.class) Loss loss,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Compacted> compacted) {}
+
+    /** A change to the replicas of a segment that is not compacted, likewise. */
+    record OfReplicaChanges(@JsonInclude(JsonInclude.Include.NON_DEFAULT) long generation) {}
 
     /** A topic with as many replicas as the cluster says, and all its segments, likewise. */
     record OfTopics(
@@ -137,7 +150,8 @@ final class TypeNames {
                     int partitions,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, String> settings,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<TrimPoint> trim,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ProducerCheckpoint> producers) {}
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ProducerCheckpoint> producers,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CompactionState> compaction) {}
 
     /** What Jackson leaves out: whatever this says is equal to it. */
     static final class FirstLevel {

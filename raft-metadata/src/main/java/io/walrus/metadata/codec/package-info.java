@@ -22,6 +22,10 @@
  *       applied to it.
  *   <li>{@code loss}, of a segment: {@code TAIL} if only some replicas were given up, {@code
  *       GIVEN_UP} after a forced removal, or {@code SKIPPED} if GET and READ pass the segment too.
+ *   <li>{@code compacted}, of a segment: Its generation, its numbers of records and tombstones, and
+ *       its parts.
+ *   <li>{@code compaction}, of a partition: The latest pass, the cleaned offset and up to 16 marks.
+ *   <li>{@code generation}, of a command that changes replicas: The generation of the segment.
  *   <li>{@code kafkaAddresses}, of the cluster: The host and port that each node advertises to
  *       Kafka clients.
  *   <li>{@code traits}, of the cluster: Each node's zone, and whether its disk is nearly full.
