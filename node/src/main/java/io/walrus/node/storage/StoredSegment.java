@@ -24,7 +24,10 @@ public record StoredSegment(StoredTopic topic, int number, long generation) {
 
     /** The segment's current generation; 0 if the topic does not have that segment. */
     public static StoredSegment of(TopicMetadata topic, int number) {
-        return new StoredSegment(StoredTopic.of(topic), number, 0);
+        return new StoredSegment(
+                StoredTopic.of(topic),
+                number,
+                topic.segment(number).map(SegmentMetadata::generation).orElse(0L));
     }
 
     public StoredSegment withGeneration(long other) {
@@ -39,7 +42,7 @@ public record StoredSegment(StoredTopic topic, int number, long generation) {
     /** Empty unless the view has this generation of the segment, in this life of the topic. */
     public Optional<SegmentMetadata> knownIn(ClusterMetadata view) {
         return topic.isIn(view)
-                ? view.segment(id()).filter(known -> generation == 0)
+                ? view.segment(id()).filter(known -> known.generation() == generation)
                 : Optional.empty();
     }
 
