@@ -53,6 +53,7 @@ class VertxPageTest {
             import io.vertx.core.buffer.Buffer;
             import io.vertx.core.json.JsonObject;
             import io.walrus.client.*;
+            import io.walrus.protocol.TopicRecord;
             public final class Fragment {
                 public static void main(String[] args) {
                     Vertx vertx = Vertx.vertx();
