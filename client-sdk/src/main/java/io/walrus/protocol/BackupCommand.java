@@ -33,6 +33,9 @@ public sealed interface BackupCommand extends Command.OfBackups {
      * <p>In a {@code SNAPSHOT}, each segment has a {@code number}, {@code epoch} and {@code count},
      * and no cursor is beyond these counts. A segment that is {@code lost} may also be {@code
      * given_up} and {@code skipped}, and have the time of its last entry in {@code newest_millis}.
+     *
+     * <p>A partition with a compacted segment is refused as {@code UNSUPPORTED}; see {@link
+     * SnapshotCompacted}.
      */
     record Snapshot(String topic) implements BackupCommand, Command.OnRecords {
         public Snapshot {
@@ -41,11 +44,43 @@ public sealed interface BackupCommand extends Command.OfBackups {
     }
 
     /**
+     * Like {@link Snapshot}, for a client that can back up compacted segments.
+     *
+     * <p>The partition may have a {@code compaction} with the {@code generation} of its latest pass
+     * and its {@code cleaned_offset}. A segment may be {@code compacted}, with its {@code
+     * generation}, {@code records}, {@code tombstones}, {@code parts} and {@code size}. Its {@code
+     * count} then includes the holes, and the next segment's number may be higher by more than one.
+     */
+    record SnapshotCompacted(String topic) implements BackupCommand, Command.OnRecords {
+        public SnapshotCompacted {
+            TopicName.check(topic);
+        }
+    }
+
+    /**
+     * Keeps all nodes from starting to compact a partition, so that a backup can finish. A pass
+     * that has begun continues. The pause is not stored, and a node that is down misses it.
+     *
+     * @param millis how long the pause lasts from now on, up to ten minutes; 0 ends it
+     */
+    record Pause(String topic, int millis) implements BackupCommand, Command.OnRecords {
+        private static final int MILLIS_MAX = 600_000;
+
+        public Pause {
+            TopicName.check(topic);
+            if (millis < 0 || millis > MILLIS_MAX) {
+                throw new IllegalArgumentException(
+                        "a pause must last 0 to %d ms, got %d".formatted(MILLIS_MAX, millis));
+            }
+        }
+    }
+
+    /**
      * Returns stored entries like {@link Command.Raw}, from any node that holds the segment.
      *
-     * <p>Read only up to the count that {@code SNAPSHOT} returned. A batch is never divided, so the
-     * reply may exceed the frame limit. The reply is {@code OK <nextSegment> <nextOffset> <count>
-     * <entries>} or {@code EMPTY}.
+     * <p>Read only up to the count that {@code SNAPSHOT} returned. The reply has at least one
+     * entry, so it may exceed the frame limit. It is {@code OK <nextSegment> <nextOffset> <count>
+     * <entries>} or {@code EMPTY}, and {@code GONE} if the segment was removed or compacted.
      */
     record Dump(String topic, int segment, long offset, int maxBytes)
             implements BackupCommand, Command.OnRecords {
@@ -58,24 +93,45 @@ public sealed interface BackupCommand extends Command.OfBackups {
     }
 
     /**
-     * Returns the {@link EntriesDigest} of entries as {@link Dump} would return them, so that a
-     * backup can check a block without reading it again.
-     *
-     * <p>Returns {@code sha256}, the digest of 1 to 1,000,000 entries as {@code DUMP} returns them,
-     * including their timestamps, each preceded by its length in 4 little-endian bytes. The entries
-     * must exist.
+     * Like {@link Dump}, for one generation of a compacted segment. The reply includes {@linkplain
+     * DumpedHoles its holes}, and never ends within one. It is {@code GONE} if the segment no
+     * longer has that generation.
      */
-    record Digest(String topic, int segment, long offset, int count)
-            implements BackupCommand, Command.OnRecords {
-        private static final int COUNT_MAX = 1_000_000;
+    record DumpCompacted(Dump dump, long generation) implements BackupCommand, Command.OnRecords {
+        public DumpCompacted {
+            checkGeneration(generation);
+        }
 
+        @Override
+        public String topic() {
+            return dump.topic();
+        }
+    }
+
+    /**
+     * Returns the {@link EntriesDigest} of a range as {@link Dump} or {@link DumpCompacted} would
+     * return it, so that a backup can check a block without reading it again.
+     *
+     * <p>Returns {@code sha256}, the digest of the entries and holes, each preceded by its length
+     * in 4 little-endian bytes. The range must exist. If it has more than 1,000,000 entries, the
+     * digest covers only the first ones.
+     *
+     * @param generation 0 unless the segment is compacted
+     * @param count the number of offsets, including holes
+     */
+    record Digest(String topic, int segment, long generation, long offset, long count)
+            implements BackupCommand, Command.OnRecords {
         public Digest {
             TopicName.check(topic);
             Range.segment(segment);
             Range.offset(offset);
-            if (count < 1 || count > COUNT_MAX) {
+            if (generation != 0) {
+                checkGeneration(generation);
+            }
+            if (count < 1 || count > Long.MAX_VALUE - offset) {
                 throw new IllegalArgumentException(
-                        "the count must be between 1 and %d, got %d".formatted(COUNT_MAX, count));
+                        "the count must be between 1 and %d, got %d"
+                                .formatted(Long.MAX_VALUE - offset, count));
             }
         }
     }
@@ -86,7 +142,8 @@ public sealed interface BackupCommand extends Command.OfBackups {
      * <p>The payload is a JSON object with the id of the {@code backup} and the {@code step}. The
      * reply is {@code OK}.
      *
-     * <p>These are the steps:
+     * <p>Both forms of {@code begin} have {@code compacted} set to true if a segment is, and are
+     * then refused below feature level 9. These are the steps:
      *
      * <ul>
      *   <li>{@code begin}: Starts or resumes a restore. Fails if the cluster has topics. Further
@@ -147,6 +204,28 @@ public sealed interface BackupCommand extends Command.OfBackups {
         public String toString() {
             return "LOAD %s %d %d (%d entries)"
                     .formatted(partition, segment, offset, entries.size());
+        }
+    }
+
+    /**
+     * Like {@link Load}, for a compacted segment. The entries are as {@link DumpCompacted} returns
+     * them, and the total, the offset and {@code stored} include the holes.
+     */
+    record LoadCompacted(Load load, long generation) implements BackupCommand {
+        public LoadCompacted {
+            checkGeneration(generation);
+        }
+
+        @Override
+        public List<Buffer> entries() {
+            return load.entries();
+        }
+    }
+
+    private static void checkGeneration(long generation) {
+        if (generation < 1) {
+            throw new IllegalArgumentException(
+                    "the generation must be at least 1, got " + generation);
         }
     }
 }

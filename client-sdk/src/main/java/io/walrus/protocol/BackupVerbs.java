@@ -29,6 +29,28 @@ final class BackupVerbs {
                     in -> new BackupCommand.Snapshot(in.name()),
                     (snapshot, out) -> {});
 
+    static final VerbRow<BackupCommand.SnapshotCompacted> SNAPX =
+            new VerbRow<>(
+                    BackupCommand.SnapshotCompacted.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.JSON,
+                    "SNAPX <topic>",
+                    in -> new BackupCommand.SnapshotCompacted(in.name()),
+                    (snapshot, out) -> {});
+
+    static final VerbRow<BackupCommand.Pause> PAUSE =
+            new VerbRow<>(
+                    BackupCommand.Pause.class,
+                    Effect.REPEATABLE,
+                    Group.REPLICATE,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.OK,
+                    "PAUSE <topic> <millis>",
+                    in -> new BackupCommand.Pause(in.name(), in.integer()),
+                    (pause, out) -> out.number(pause.millis()));
+
     static final VerbRow<BackupCommand.Dump> DUMP =
             new VerbRow<>(
                     BackupCommand.Dump.class,
@@ -37,13 +59,20 @@ final class BackupVerbs {
                     Access.ADMIN_ON_ALL,
                     ReplyForm.BATCH,
                     "DUMP <topic> <segment> <offset> <maxBytes>",
-                    in ->
-                            new BackupCommand.Dump(
-                                    in.name(), in.integer(), in.number(), in.integer()),
-                    (dump, out) ->
-                            out.number(dump.segment())
-                                    .number(dump.offset())
-                                    .number(dump.maxBytes()));
+                    BackupVerbs::readDump,
+                    BackupVerbs::write);
+
+    static final VerbRow<BackupCommand.DumpCompacted> DUMPX =
+            new VerbRow<>(
+                    BackupCommand.DumpCompacted.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.BATCH,
+                    "DUMPX <topic> <segment> <offset> <maxBytes> <generation>",
+                    in -> new BackupCommand.DumpCompacted(readDump(in), in.number()),
+                    (compacted, out) ->
+                            write(compacted.dump(), out).number(compacted.generation()));
 
     static final VerbRow<BackupCommand.Digest> DIGEST =
             new VerbRow<>(
@@ -52,12 +81,13 @@ final class BackupVerbs {
                     Group.READ_ONLY,
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
-                    "DIGEST <topic> <segment> <offset> <count>",
+                    "DIGEST <topic> <segment> <generation> <offset> <count>",
                     in ->
                             new BackupCommand.Digest(
-                                    in.name(), in.integer(), in.number(), in.integer()),
+                                    in.name(), in.integer(), in.number(), in.number(), in.number()),
                     (digest, out) ->
                             out.number(digest.segment())
+                                    .number(digest.generation())
                                     .number(digest.offset())
                                     .number(digest.count()));
 
@@ -80,23 +110,52 @@ final class BackupVerbs {
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "LOAD <topic> <topicId> <replicas> <segment> <total> <offset> <count> <entries>",
-                    in ->
-                            new BackupCommand.Load(
-                                    in.name(),
-                                    in.number(),
-                                    in.integer(),
-                                    in.integer(),
-                                    in.number(),
-                                    in.number(),
-                                    in.records()),
-                    (load, out) ->
-                            out.word(load.partition())
-                                    .number(load.topicId())
-                                    .number(load.replicas())
-                                    .number(load.segment())
-                                    .number(load.total())
-                                    .number(load.offset())
-                                    .entries(load.entries()));
+                    BackupVerbs::readLoad,
+                    BackupVerbs::write);
+
+    static final VerbRow<BackupCommand.LoadCompacted> LOADX =
+            new VerbRow<>(
+                    BackupCommand.LoadCompacted.class,
+                    Effect.REPEATABLE,
+                    Group.REPLICATE,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.JSON,
+                    "LOADX <generation> <topic> <topicId> <replicas> <segment> <total> <offset> <count> <entries>",
+                    in -> {
+                        long generation = in.number();
+                        return new BackupCommand.LoadCompacted(readLoad(in), generation);
+                    },
+                    (compacted, out) ->
+                            write(compacted.load(), out.number(compacted.generation())));
 
     private BackupVerbs() {}
+
+    private static BackupCommand.Dump readDump(Arguments in) {
+        return new BackupCommand.Dump(in.name(), in.integer(), in.number(), in.integer());
+    }
+
+    private static ArgumentWriter write(BackupCommand.Dump dump, ArgumentWriter out) {
+        return out.number(dump.segment()).number(dump.offset()).number(dump.maxBytes());
+    }
+
+    private static BackupCommand.Load readLoad(Arguments in) {
+        return new BackupCommand.Load(
+                in.name(),
+                in.number(),
+                in.integer(),
+                in.integer(),
+                in.number(),
+                in.number(),
+                in.records());
+    }
+
+    private static void write(BackupCommand.Load load, ArgumentWriter out) {
+        out.word(load.partition())
+                .number(load.topicId())
+                .number(load.replicas())
+                .number(load.segment())
+                .number(load.total())
+                .number(load.offset())
+                .entries(load.entries());
+    }
 }

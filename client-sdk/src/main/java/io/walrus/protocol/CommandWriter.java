@@ -84,6 +84,7 @@ public final class CommandWriter {
     static boolean isCopy(Command command) {
         Command inner = command.unpinned();
         return inner instanceof BackupCommand.Load
+                || inner instanceof BackupCommand.LoadCompacted
                 || inner instanceof Command.AppendNumbered
                 || (inner instanceof RecordCommand.Append append
                         && append.segment() > 0
@@ -112,6 +113,9 @@ public final class CommandWriter {
         if (command.unpinned() instanceof RecordCommand.Append records) {
             int prefix = command instanceof PinnedCommand ? PREFIX_BYTES_MAX : 0;
             return prefix + NUMBERED_HEAD_BYTES_MAX + (long) records.topic().length();
+        }
+        if (command instanceof BackupCommand.LoadCompacted compacted) {
+            return headBytesMax(compacted.load()) + (" " + compacted.generation()).length();
         }
         if (command instanceof BackupCommand.Load load) {
             return SMALL_BODY_BYTES_MAX + excessLength(load.partition());

@@ -441,6 +441,10 @@ public enum Verb {
     KREADERS(KafkaVerbs.KREADERS),
     KGROUP(KafkaVerbs.KGROUP),
     READX(RecordVerbs.READX),
+    SNAPX(BackupVerbs.SNAPX),
+    DUMPX(BackupVerbs.DUMPX),
+    LOADX(BackupVerbs.LOADX),
+    PAUSE(BackupVerbs.PAUSE),
     CONFIG(
             ConfigCommand.class,
             Effect.REPEATABLE,

@@ -226,7 +226,21 @@ class RoundTripTest {
                 small.map(count -> new LossCommand.GiveUp(LossCommand.ALL, count)),
                 topic.map(BackupCommand.Snapshot::new),
                 Combinators.combine(topic, segment, offset, small).as(BackupCommand.Dump::new),
-                Combinators.combine(topic, segment, offset, small).as(BackupCommand.Digest::new),
+                topic.map(BackupCommand.SnapshotCompacted::new),
+                topic.map(name -> new BackupCommand.Pause(name, 60_000)),
+                Combinators.combine(topic, segment, offset, small)
+                        .as(BackupCommand.Dump::new)
+                        .map(dump -> new BackupCommand.DumpCompacted(dump, 7)),
+                Combinators.combine(topic, segment, small)
+                        .as(
+                                (name, number, count) ->
+                                        new BackupCommand.Digest(name, number, 5, 9, count)),
+                topic.map(
+                        name ->
+                                new BackupCommand.LoadCompacted(
+                                        new BackupCommand.Load(
+                                                name, 1, 3, 2, 9, 7, List.of(DumpedHoles.of(2))),
+                                        4)),
                 topic.map(text -> new BackupCommand.Restore(Buffer.buffer(text))),
                 Combinators.combine(topic, offset, segment)
                         .as(

@@ -265,7 +265,7 @@ class BackupTest extends BackupFixture {
                             Stream.of(
                                             "SNAPSHOT t",
                                             "DUMP t 1 0 9",
-                                            "DIGEST t 1 0 1",
+                                            "DIGEST t 1 0 0 1",
                                             "RESTORE {}",
                                             "LOAD t 1 0 9 1 0 1 \1\0\0\0x")
                                     .map(target::ask))

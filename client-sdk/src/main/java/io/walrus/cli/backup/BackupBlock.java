@@ -2,6 +2,7 @@ package io.walrus.cli.backup;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
+import io.walrus.protocol.DumpedHoles;
 import io.walrus.protocol.EntriesDigest;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -12,19 +13,27 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Consecutive entries of one segment, as a snapshot refers to them.
+ * A range of offsets in one segment, as a snapshot refers to them.
  *
  * @param hash the SHA-256 of the bytes in hexadecimal, or their CRC-32C in a manifest of format 1
+ * @param holes the number of offsets whose entries compaction has removed; see {@link DumpedHoles}
  * @param file the data file in which format 1 stored the block, or 0
  * @param position the position in that file
  */
-record BackupBlock(String hash, int bytes, int entries, int file, long position) {
+record BackupBlock(String hash, int bytes, int entries, long holes, int file, long position) {
 
     private static final int SHA256_DIGITS = 64;
 
-    /** Describes the result of {@link #encode}. */
-    static BackupBlock of(byte[] bytes, int entries) {
-        return new BackupBlock(EntriesDigest.ofEncoded(bytes), bytes.length, entries, 0, 0);
+    /** Describes the result of {@link #encode} for these entries and holes. */
+    static BackupBlock of(byte[] bytes, List<Buffer> dumped) {
+        int entries = (int) dumped.stream().filter(one -> !DumpedHoles.isHole(one)).count();
+        long holes = DumpedHoles.spanOf(dumped) - entries;
+        return new BackupBlock(EntriesDigest.ofEncoded(bytes), bytes.length, entries, holes, 0, 0);
+    }
+
+    /** The number of offsets that it covers. */
+    long span() {
+        return entries + holes;
     }
 
     static byte[] encode(List<Buffer> entries) {
@@ -34,11 +43,11 @@ record BackupBlock(String hash, int bytes, int entries, int file, long position)
         return bytes.array();
     }
 
+    /** Returns the entries and holes. */
     List<Buffer> decode(byte[] content) {
         Buffer all = Buffer.buffer(content);
         var decoded = new ArrayList<Buffer>();
-        int at = 0;
-        for (int i = 0; i < entries; i++) {
+        for (int at = 0; at < content.length; ) {
             int end = at + Integer.BYTES + all.getIntLE(at);
             decoded.add(all.slice(at + Integer.BYTES, end));
             at = end;
@@ -51,7 +60,8 @@ record BackupBlock(String hash, int bytes, int entries, int file, long position)
     }
 
     BackupBlock withSha256Of(byte[] content) {
-        return new BackupBlock(EntriesDigest.ofEncoded(content), bytes, entries, file, position);
+        return new BackupBlock(
+                EntriesDigest.ofEncoded(content), bytes, entries, holes, file, position);
     }
 
     /** Identifies the block in a pack. A CRC-32C alone would not be unique. */
@@ -79,6 +89,9 @@ record BackupBlock(String hash, int bytes, int entries, int file, long position)
     }
 
     JsonArray toJson() {
+        if (holes > 0) {
+            return JsonArray.of(hash, bytes, entries, holes);
+        }
         return file == 0
                 ? JsonArray.of(hash, bytes, entries)
                 : JsonArray.of(hash, bytes, entries, file, position);
@@ -90,20 +103,26 @@ record BackupBlock(String hash, int bytes, int entries, int file, long position)
                     hexOf(json.getLong(4)),
                     json.getInteger(2),
                     json.getInteger(3),
+                    0,
                     json.getInteger(0),
                     json.getLong(1));
         }
-        boolean isInDataFile = json.size() > 3;
+        boolean isInDataFile = json.size() > 4;
         return new BackupBlock(
                 json.getString(0),
                 json.getInteger(1),
                 json.getInteger(2),
+                json.size() == 4 ? json.getLong(3) : 0,
                 isInDataFile ? json.getInteger(3) : 0,
                 isInDataFile ? json.getLong(4) : 0);
     }
 
     static long entriesIn(Collection<BackupBlock> blocks) {
         return blocks.stream().mapToLong(BackupBlock::entries).sum();
+    }
+
+    static long spanOf(Collection<BackupBlock> blocks) {
+        return blocks.stream().mapToLong(BackupBlock::span).sum();
     }
 
     private static String hexOf(long checksum) {

@@ -154,6 +154,10 @@ final class BackupCalls implements AutoCloseable {
                 : Future.failedFuture(failure);
     }
 
+    long nanoTime() {
+        return link.nanoTime();
+    }
+
     /** Whether a connection was lost or a request was repeated, as happens when a node restarts. */
     boolean wasInterrupted() {
         return wasInterrupted;

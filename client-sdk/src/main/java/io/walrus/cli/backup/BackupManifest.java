@@ -16,6 +16,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -35,9 +36,10 @@ import java.util.zip.Checksum;
  * <ul>
  *   <li>first: {@code walrus_backup} (the format version, 2), the {@code id} and start {@code time}
  *       of the run, and {@code cluster}, as {@code CATALOG} returns it.
- *   <li>one per partition: {@code snapshot}, as {@code SNAPSHOT} returns it, and {@code blocks},
- *       which maps each segment number to its blocks in order. A block is {@code [sha256, bytes,
- *       entries]}, followed by {@code file} and {@code position} if it came from a data file.
+ *   <li>one per partition: {@code snapshot}, as {@code SNAPSHOT} or {@code SNAPX} returns it, and
+ *       {@code blocks}, which maps each segment number to its blocks in order. A block is {@code
+ *       [sha256, bytes, entries]}, followed by the number of {@code holes} if it has any, or by
+ *       {@code file} and {@code position} if it came from a data file.
  *   <li>last: {@code crc32c}, the checksum of all earlier lines.
  * </ul>
  *
@@ -119,18 +121,67 @@ record BackupManifest(
 
         NavigableMap<Long, BackupBlock> blocksByOffset(Segment segment) {
             var byOffset = new TreeMap<Long, BackupBlock>();
-            long offset = 0;
-            for (BackupBlock block : blocksOf(segment)) {
-                byOffset.put(offset, block);
-                offset += block.entries();
+            putByOffset(blocksOf(segment), 0, byOffset);
+            return byOffset;
+        }
+
+        /** The blocks of all segments, which does not depend on how segments were merged. */
+        NavigableMap<Long, BackupBlock> blocksByTopicOffset() {
+            var byOffset = new TreeMap<Long, BackupBlock>();
+            long base = baseOffset();
+            for (Segment segment : segments()) {
+                putByOffset(blocksOf(segment), base, byOffset);
+                base += segment.count();
             }
             return byOffset;
         }
 
-        /** Whether it has as many entries as a segment of another snapshot, which is not empty. */
+        private static void putByOffset(
+                List<BackupBlock> blocks, long first, Map<Long, BackupBlock> byOffset) {
+            long offset = first;
+            for (BackupBlock block : blocks) {
+                byOffset.put(offset, block);
+                offset += block.span();
+            }
+        }
+
+        long baseOffset() {
+            return snapshot.getLong("base_offset", 0L);
+        }
+
+        /** The generation of the latest compaction pass that has begun, or 0. */
+        long pass() {
+            return snapshot.getJsonObject("compaction", JsonObject.of()).getLong("generation", 0L);
+        }
+
+        /** The number of offsets in the segments that the latest pass has published. */
+        long passProgress() {
+            return segments().stream()
+                    .filter(segment -> segment.isCompacted() && segment.generation() == pass())
+                    .mapToLong(Segment::count)
+                    .sum();
+        }
+
+        boolean isCompacted() {
+            return segments().stream().anyMatch(Segment::isCompacted);
+        }
+
+        /** Whether it has the segment of another snapshot, and no compaction lies between them. */
+        boolean hasSameGeneration(Segment segment) {
+            return segments().stream()
+                    .anyMatch(
+                            own ->
+                                    own.number() == segment.number()
+                                            && Objects.equals(
+                                                    own.json().getValue("compacted"),
+                                                    segment.json().getValue("compacted")));
+        }
+
+        /** Whether it has all offsets of a segment of another snapshot, which is not empty. */
         boolean hasAllOf(Segment segment) {
             return segment.count() > 0
-                    && BackupBlock.entriesIn(blocksOf(segment)) == segment.count();
+                    && BackupBlock.spanOf(blocksOf(segment)) == segment.count()
+                    && hasSameGeneration(segment);
         }
 
         /** The blocks at the start of a segment that both have. */
@@ -145,11 +196,9 @@ record BackupManifest(
             return own.subList(0, shared);
         }
 
-        /** The number of entries that remain to be copied. */
+        /** The number of offsets that remain to be copied. */
         long missing(Segment segment) {
-            return segment.isLost()
-                    ? 0
-                    : segment.count() - BackupBlock.entriesIn(blocksOf(segment));
+            return segment.isLost() ? 0 : segment.count() - BackupBlock.spanOf(blocksOf(segment));
         }
 
         String describe(Segment segment) {
@@ -163,8 +212,23 @@ record BackupManifest(
             return json.getInteger("number");
         }
 
+        /** The number of offsets, including holes. */
         long count() {
             return json.getLong("count");
+        }
+
+        boolean isCompacted() {
+            return json.containsKey("compacted");
+        }
+
+        /** 0 unless it is compacted. */
+        long generation() {
+            return isCompacted() ? json.getJsonObject("compacted").getLong("generation") : 0;
+        }
+
+        /** The number of entries that a copy must have. */
+        long entries() {
+            return isCompacted() ? json.getJsonObject("compacted").getLong("records") : count();
         }
 
         boolean isLost() {

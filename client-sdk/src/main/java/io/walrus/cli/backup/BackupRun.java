@@ -5,15 +5,11 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.backup.BackupManifest.Part;
 import io.walrus.cli.backup.BackupManifest.Segment;
-import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.protocol.BackupCommand;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.Reply;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;
@@ -36,6 +32,11 @@ import java.util.concurrent.ConcurrentSkipListSet;
  *
  * <p>The state of groups is copied before the topics are even listed. It therefore never refers to
  * an entry or a dead letter that the backup lacks.
+ *
+ * <p>A partition is copied as one view of the metadata shows it, with exactly the generations of
+ * its segments. Mixing two views could lose a key whose newer value is beyond the end, or keep a
+ * value whose tombstone has gone. If a compaction replaces a segment first, the run takes a new
+ * view, and pauses the partition's compaction until it has copied the rest.
  *
  * <p>A topic that is deleted during the run is left out, and one that is created may be left to the
  * next run.
@@ -63,7 +64,9 @@ import java.util.concurrent.ConcurrentSkipListSet;
  */
 final class BackupRun {
 
-    /** How often a partition's copy may be overtaken by the removal of its segments. */
+    /**
+     * How often a partition's copy may be overtaken by the removal or compaction of its segments.
+     */
     private static final int SNAPSHOTS_MAX = 20;
 
     private static final int WARNINGS_MAX = 50;
@@ -253,23 +256,22 @@ final class BackupRun {
     /** Records the partition's current state, with the blocks that this run already has. */
     private void snapshot(String name, long id) {
         Part copied = parts.get(id);
-        Reply reply =
-                calls.ask(
-                        new PinnedCommand(
-                                id, 0, new BackupCommand.Snapshot(Partition.of(name).name())),
-                        Set.of(ErrorCode.NO_TOPIC));
-        if (!(reply instanceof Reply.Json json)) {
+        Optional<JsonObject> state = source.snapshot(name, id);
+        if (state.isEmpty()) {
             parts.remove(id);
             if (!BackupManifest.isInternal(name)) {
                 deleted.add(Partition.of(name).topic());
             }
             return;
         }
-        var part = new Part(ServerConnection.json(json), new TreeMap<>());
+        var part = new Part(state.get(), new TreeMap<>());
         for (Segment segment : part.segments()) {
-            List<BackupBlock> blocks = copied == null ? List.of() : copied.blocksOf(segment);
+            List<BackupBlock> blocks =
+                    copied != null && copied.hasSameGeneration(segment)
+                            ? copied.blocksOf(segment)
+                            : List.of();
             if (!segment.isLost()) {
-                if (!blocks.isEmpty() && BackupBlock.entriesIn(blocks) <= segment.count()) {
+                if (!blocks.isEmpty() && BackupBlock.spanOf(blocks) <= segment.count()) {
                     part.blocks().put(segment.number(), new ArrayList<>(blocks));
                 }
             } else if (!earlier(part).hasAllOf(segment)) {
@@ -301,21 +303,33 @@ final class BackupRun {
     }
 
     /**
-     * If retention, a trim or a group's rollover removes a segment first, the copy continues from a
-     * new snapshot.
+     * If retention, a trim, a compaction or a group's rollover removes a segment first, the copy
+     * continues from a new snapshot. A pass that was already running may do that once for each
+     * segment that it publishes, which does not count as an attempt.
      */
     private void copy(Part first, Progress progress) throws IOException {
         Part part = first;
-        for (int attempt = 1; part != null && !copySegments(part, progress); attempt++) {
-            if (attempt == SNAPSHOTS_MAX) {
+        for (int attempts = 1; part != null && !copySegments(part, progress); ) {
+            Part overtaken = part;
+            snapshot(part.name(), part.id());
+            part = parts.get(part.id());
+            if (part == null) {
+                break;
+            }
+            boolean isSamePass =
+                    part.pass() == overtaken.pass()
+                            && part.passProgress() > overtaken.passProgress();
+            if (!isSamePass && attempts++ == SNAPSHOTS_MAX) {
                 throw new CliFailure(
                         ExitCode.REFUSED,
                         "the segments of %s are removed faster than they can be copied; let the topic keep more, and run the backup again"
                                 .formatted(part.name()));
             }
-            snapshot(part.name(), part.id());
-            part = parts.get(part.id());
+            if (part.isCompacted()) {
+                source.pauseCompaction(part);
+            }
         }
+        source.resumeCompaction(first);
     }
 
     /** Returns false if the partition or one of its segments no longer exists. */

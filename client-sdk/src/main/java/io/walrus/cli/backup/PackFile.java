@@ -23,7 +23,8 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * <p>The key is the SHA-256 of the block. Each entry of a block has a 4-byte length, followed by
- * the append time (8 bytes, big-endian) and the stored entry; the length includes the time.
+ * the append time (8 bytes, big-endian) and the stored entry; the length includes the time. A
+ * {@linkplain io.walrus.protocol.DumpedHoles hole} is stored like an entry of 8 bytes.
  */
 final class PackFile implements AutoCloseable {
 

@@ -3,12 +3,17 @@ package io.walrus.cli.backup;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupManifest.Part;
 import io.walrus.cli.backup.BackupManifest.Segment;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
+import io.walrus.protocol.DumpedHoles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -23,6 +28,10 @@ import java.util.stream.Stream;
  *
  * <p>Before it reuses the blocks of a segment, a node confirms the SHA-256 of the last four, about
  * 2 MiB. If one differs, or with {@code --repair}, the run compares every block.
+ *
+ * <p>Every block of a compacted segment is compared, because two histories may have removed
+ * different entries from the same segment. Its blocks are looked up by topic offset, so those that
+ * a pass did not change are reused even if it has merged their segments.
  */
 final class PartitionCopy {
 
@@ -46,8 +55,9 @@ final class PartitionCopy {
      * @param comparesAll whether each reused block is compared with the cluster
      */
     boolean copy(Part earlier, boolean comparesAll, Progress progress) throws IOException {
-        for (Segment segment : part.segments()) {
-            Map<Long, BackupBlock> candidates = earlier.blocksByOffset(segment);
+        for (var found : candidates(earlier)) {
+            Segment segment = found.getKey();
+            NavigableMap<Long, BackupBlock> candidates = found.getValue();
             boolean isProven =
                     !comparesAll && part.missing(segment) > 0 && continues(earlier, segment);
             for (long offset = segment.count() - part.missing(segment);
@@ -58,7 +68,7 @@ final class PartitionCopy {
                                 ? Optional.empty()
                                 : reuse(segment, offset, candidate, isProven);
                 if (block.isEmpty()) {
-                    block = fetch(segment, offset);
+                    block = fetch(segment, offset, candidates);
                 }
                 if (block.isEmpty()) {
                     return false;
@@ -66,19 +76,52 @@ final class PartitionCopy {
                 part.blocks()
                         .computeIfAbsent(segment.number(), number -> new ArrayList<>())
                         .add(block.get());
-                offset += block.get().entries();
-                progress.step(block.get().entries());
+                offset += block.get().span();
+                progress.step(block.get().span());
             }
+            checkEntries(segment);
         }
         return true;
+    }
+
+    /** Returns each segment with the earlier blocks that start in it, by offset. */
+    private List<Map.Entry<Segment, NavigableMap<Long, BackupBlock>>> candidates(Part earlier) {
+        NavigableMap<Long, BackupBlock> all =
+                part.isCompacted() ? earlier.blocksByTopicOffset() : new TreeMap<>();
+        var candidates = new ArrayList<Map.Entry<Segment, NavigableMap<Long, BackupBlock>>>();
+        long base = part.baseOffset();
+        for (Segment segment : part.segments()) {
+            NavigableMap<Long, BackupBlock> byOffset = new TreeMap<>();
+            if (segment.isCompacted()) {
+                for (var block : all.subMap(base, base + segment.count()).entrySet()) {
+                    byOffset.put(block.getKey() - base, block.getValue());
+                }
+            } else {
+                byOffset = earlier.blocksByOffset(segment);
+            }
+            candidates.add(Map.entry(segment, byOffset));
+            base += segment.count();
+        }
+        return candidates;
+    }
+
+    /** Entries that a replica lacks would otherwise pass for holes. */
+    private void checkEntries(Segment segment) {
+        long copied = BackupBlock.entriesIn(part.blocksOf(segment));
+        if (!segment.isLost() && copied != segment.entries()) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "expected %d entries in %s, but the nodes sent %d, so no snapshot was made; check 'walrus cluster health'"
+                            .formatted(segment.entries(), part.describe(segment), copied));
+        }
     }
 
     /** Returns whether the last blocks prove that the cluster has all of the earlier segment. */
     private boolean continues(Part earlier, Segment segment) {
         List<BackupBlock> blocks = earlier.blocksOf(segment);
-        long from = comparedFrom(blocks);
+        long from = comparedFrom(segment, blocks);
         return from > 0
-                && BackupBlock.entriesIn(blocks) <= segment.count()
+                && BackupBlock.spanOf(blocks) <= segment.count()
                 && compare(earlier, segment, from).allMatch(holds -> holds.orElse(false));
     }
 
@@ -86,25 +129,25 @@ final class PartitionCopy {
      * Returns the offset of the first of a snapshot's blocks that has to be compared. A backup of
      * format 1 may itself be spliced from two histories, so its end proves nothing.
      */
-    private static long comparedFrom(List<BackupBlock> blocks) {
-        return blocks.size() > COMPARED_BLOCKS && blocks.stream().allMatch(BackupBlock::hasSha256)
-                ? BackupBlock.entriesIn(blocks.subList(0, blocks.size() - COMPARED_BLOCKS))
+    private static long comparedFrom(Segment segment, List<BackupBlock> blocks) {
+        return !segment.isCompacted()
+                        && blocks.size() > COMPARED_BLOCKS
+                        && blocks.stream()
+                                .allMatch(block -> block.hasSha256() && block.holes() == 0)
+                ? BackupBlock.spanOf(blocks.subList(0, blocks.size() - COMPARED_BLOCKS))
                 : 0;
     }
 
     /** Asks the cluster about one block after another, as the stream is consumed. */
     private Stream<Optional<Boolean>> compare(Part owner, Segment segment, long from) {
         return owner.blocksByOffset(segment).tailMap(from).entrySet().stream()
-                .map(
-                        block ->
-                                source.holds(
-                                        part, segment.number(), block.getKey(), block.getValue()));
+                .map(block -> source.holds(part, segment, block.getKey(), block.getValue()));
     }
 
     private Optional<BackupBlock> reuse(
             Segment segment, long offset, BackupBlock candidate, boolean isProven)
             throws IOException {
-        if (offset + candidate.entries() > segment.count()) {
+        if (offset + candidate.span() > segment.count()) {
             return Optional.empty();
         }
         Optional<BackupBlock> stored = stored(candidate);
@@ -112,10 +155,7 @@ final class PartitionCopy {
             stored = stored(candidate);
         }
         return stored.filter(
-                block ->
-                        isProven
-                                || source.holds(part, segment.number(), offset, block)
-                                        .orElse(false));
+                block -> isProven || source.holds(part, segment, offset, block).orElse(false));
     }
 
     /** Returns the block with its SHA-256, which takes a read if it is of format 1. */
@@ -132,14 +172,28 @@ final class PartitionCopy {
         return Optional.of(hashed);
     }
 
-    private Optional<BackupBlock> fetch(Segment segment, long offset) throws IOException {
-        Optional<List<Buffer>> entries =
-                source.readSome(part, segment.number(), offset, segment.count() - offset);
-        if (entries.isEmpty()) {
+    /**
+     * In a compacted segment, the block ends where an earlier one starts, so that it can be reused.
+     */
+    private Optional<BackupBlock> fetch(
+            Segment segment, long offset, NavigableMap<Long, BackupBlock> candidates)
+            throws IOException {
+        Optional<List<Buffer>> read =
+                source.readSome(part, segment, offset, segment.count() - offset);
+        if (read.isEmpty()) {
             return Optional.empty();
         }
-        byte[] content = BackupBlock.encode(entries.get());
-        BackupBlock block = BackupBlock.of(content, entries.get().size());
+        List<Buffer> dumped = read.get();
+        long end = offset + DumpedHoles.spanOf(dumped);
+        Long boundary = candidates.floorKey(end);
+        if (segment.isCompacted()
+                && end < segment.count()
+                && boundary != null
+                && boundary > offset) {
+            dumped = BackupSource.first(dumped, boundary - offset);
+        }
+        byte[] content = BackupBlock.encode(dumped);
+        BackupBlock block = BackupBlock.of(content, dumped);
         store.add(block, content);
         return Optional.of(block);
     }
@@ -148,6 +202,9 @@ final class PartitionCopy {
      * Takes the segments that the cluster has lost from the previous snapshot, if they are proven
      * to be the same. Either the cluster has recorded the same time for the last entry, or it still
      * has later entries of that snapshot, in which case their histories had not yet diverged.
+     *
+     * <p>A segment that was given up stays lost if the partition is compacted, because the
+     * tombstones of its keys may have been removed since.
      */
     void fillLostSegments(Part earlier) throws IOException {
         List<Segment> segments = part.segments();
@@ -156,12 +213,12 @@ final class PartitionCopy {
             Segment segment = segments.get(at);
             if (!segment.isLost()) {
                 isSameHistory |= !part.sharedBlocks(earlier, segment).isEmpty();
-            } else if (earlier.hasAllOf(segment)) {
+            } else if (earlier.hasAllOf(segment) && !(segment.isGivenUp() && part.isCompacted())) {
                 var blocks = new ArrayList<BackupBlock>();
                 for (BackupBlock block : earlier.blocksOf(segment)) {
                     stored(block).ifPresent(blocks::add);
                 }
-                if (BackupBlock.entriesIn(blocks) == segment.count()
+                if (BackupBlock.spanOf(blocks) == segment.count()
                         && (isSameHistory || endsAtSameTime(segment, blocks))) {
                     segment.markPresent();
                     part.blocks().put(segment.number(), blocks);
@@ -174,7 +231,10 @@ final class PartitionCopy {
         BackupBlock last = blocks.get(blocks.size() - 1);
         Long recorded = segment.json().getLong("newest_millis");
         return store.find(last)
-                .map(content -> last.decode(content).get(last.entries() - 1).getLong(0))
+                .map(last::decode)
+                .map(dumped -> dumped.get(dumped.size() - 1))
+                .filter(entry -> !DumpedHoles.isHole(entry))
+                .map(entry -> entry.getLong(0))
                 .filter(millis -> millis.equals(recorded))
                 .isPresent();
     }
@@ -182,7 +242,7 @@ final class PartitionCopy {
     /** Returns false if the cluster now has other entries in the place of a block. */
     boolean isStillInCluster(Part earlier) {
         for (Segment segment : part.segments()) {
-            long from = comparedFrom(earlier.sharedBlocks(part, segment));
+            long from = comparedFrom(segment, earlier.sharedBlocks(part, segment));
             if (!compare(part, segment, from).allMatch(holds -> holds.orElse(true))) {
                 return false;
             }
@@ -192,11 +252,12 @@ final class PartitionCopy {
 
     /** Copies the missing and damaged blocks of an earlier snapshot, where the cluster has them. */
     void repair(Part earlier) throws IOException {
-        for (Segment segment : part.segments()) {
-            for (var block : earlier.blocksByOffset(segment).entrySet()) {
+        for (var found : candidates(earlier)) {
+            Segment segment = found.getKey();
+            for (var block : found.getValue().entrySet()) {
                 if (!store.has(block.getValue())
                         && !segment.isLost()
-                        && block.getKey() + block.getValue().entries() <= segment.count()) {
+                        && block.getKey() + block.getValue().span() <= segment.count()) {
                     repair(segment, block.getKey(), block.getValue());
                 }
             }
@@ -204,8 +265,7 @@ final class PartitionCopy {
     }
 
     private boolean repair(Segment segment, long offset, BackupBlock block) throws IOException {
-        Optional<byte[]> content =
-                source.read(part, segment.number(), offset, block.entries()).filter(block::matches);
+        Optional<byte[]> content = source.find(part, segment, offset, block);
         if (content.isPresent()) {
             store.add(block, content.get());
         }

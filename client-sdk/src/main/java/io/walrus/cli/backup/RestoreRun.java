@@ -12,9 +12,11 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.DumpedHoles;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,7 +97,7 @@ final class RestoreRun {
         checkTarget(catalog);
         BackupManifest selected = topics.select(snapshot);
         checkFits(new BackupCheck(directory, streams).verify(selected));
-        List<Part> parts = begin(selected);
+        List<Part> parts = begin(selected, catalog);
         try {
             loadAll(parts);
             calls.forEach(parts, this::stage);
@@ -194,8 +196,16 @@ final class RestoreRun {
     }
 
     /** Returns the partitions with the names and ids that they get in the cluster. */
-    private List<Part> begin(BackupManifest selected) {
+    private List<Part> begin(BackupManifest selected, JsonObject target) {
         var fields = JsonObject.of("partitions", selected.partitions().size());
+        if (selected.partitions().stream().anyMatch(Part::isCompacted)) {
+            if (!target.containsKey(RESTORING_TOPICS)) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "a node runs an earlier release, which cannot restore compacted topics; upgrade all nodes, and run 'walrus cluster upgrade'");
+            }
+            fields.put("compacted", true);
+        }
         if (topics.isWholeCluster()) {
             calls.call(step("begin", fields.put("cluster", selected.cluster())));
             return selected.partitions();
@@ -243,7 +253,9 @@ final class RestoreRun {
                         .toList();
         try (var progress =
                 Progress.ofEntries(
-                        streams, "restore", parts.stream().mapToLong(Part::entries).sum())) {
+                        streams,
+                        "restore",
+                        segments.stream().mapToLong(one -> one.getValue().count()).sum())) {
             calls.forEach(segments, one -> load(one.getKey(), one.getValue(), progress));
         }
     }
@@ -258,16 +270,20 @@ final class RestoreRun {
         long offset = 0;
         int rewinds = 0;
         while (offset < segment.count()) {
+            var load =
+                    new BackupCommand.Load(
+                            part.name(),
+                            part.id(),
+                            replicas,
+                            segment.number(),
+                            segment.count(),
+                            offset,
+                            reader.batchAt(offset));
             JsonObject reply =
                     send(
-                            new BackupCommand.Load(
-                                    part.name(),
-                                    part.id(),
-                                    replicas,
-                                    segment.number(),
-                                    segment.count(),
-                                    offset,
-                                    reader.batchAt(offset)));
+                            segment.isCompacted()
+                                    ? new BackupCommand.LoadCompacted(load, segment.generation())
+                                    : load);
             long stored = reply.getLong("stored");
             if (stored > segment.count() || (stored <= offset && ++rewinds > REWINDS_MAX)) {
                 throw new CliFailure(
@@ -284,7 +300,7 @@ final class RestoreRun {
     }
 
     /** A few of the largest entries at once would exceed what a client may have in flight. */
-    private JsonObject send(BackupCommand.Load load) {
+    private JsonObject send(BackupCommand load) {
         if (load.entryBytes() <= limit.bytesMax()) {
             return calls.json(load);
         }
@@ -303,7 +319,9 @@ final class RestoreRun {
             this.byOffset = byOffset;
         }
 
-        /** Returns as many entries of one block as fit into a request, and at least one. */
+        /**
+         * Returns as many entries and holes of one block as fit into a request, and at least one.
+         */
         List<Buffer> batchAt(long offset) throws IOException {
             Map.Entry<Long, BackupBlock> block =
                     Objects.requireNonNull(byOffset.floorEntry(offset));
@@ -311,16 +329,24 @@ final class RestoreRun {
                 loaded = store.read(block.getValue());
                 loadedOffset = block.getKey();
             }
-            int from = (int) (offset - loadedOffset);
-            int to = from;
+            var batch = new ArrayList<Buffer>();
+            long end = loadedOffset;
             long bytes = 0;
-            for (; to < loaded.size() && to - from < LOADED_ENTRIES_MAX; to++) {
-                bytes += Integer.BYTES + loaded.get(to).length();
-                if (to > from && bytes > limit.batchBytesMax()) {
+            for (Buffer entry : loaded) {
+                end += DumpedHoles.spanOf(entry);
+                if (end <= offset) {
+                    continue;
+                }
+                bytes += Integer.BYTES + entry.length();
+                if (batch.size() == LOADED_ENTRIES_MAX
+                        || (!batch.isEmpty() && bytes > limit.batchBytesMax())) {
                     break;
                 }
+                // A replica may have stopped within a hole.
+                boolean isCut = batch.isEmpty() && DumpedHoles.isHole(entry);
+                batch.add(isCut ? DumpedHoles.of(end - offset) : entry);
             }
-            return loaded.subList(from, to);
+            return batch;
         }
     }
 

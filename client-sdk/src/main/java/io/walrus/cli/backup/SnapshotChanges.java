@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Finds what a snapshot lacks of the previous one, for a reason other than retention. */
+/**
+ * Finds what a snapshot lacks of the previous one, for a reason other than retention or compaction.
+ */
 final class SnapshotChanges {
 
     private SnapshotChanges() {}
@@ -61,12 +63,14 @@ final class SnapshotChanges {
     }
 
     private static void addEntries(Part old, Part now, List<String> losses) {
-        int firstKept = now.segments().get(0).number();
+        var kept = new TreeMap<Integer, Segment>();
+        now.segments().forEach(segment -> kept.put(segment.number(), segment));
         long differing = 0;
         long end = old.snapshot().getLong("base_offset");
         for (Segment segment : old.segments()) {
             end += segment.count();
-            if (segment.number() >= firstKept) {
+            Map.Entry<Integer, Segment> holder = kept.floorEntry(segment.number());
+            if (holder != null && !isCompactionOf(holder.getValue(), segment)) {
                 differing +=
                         BackupBlock.entriesIn(old.blocksOf(segment))
                                 - BackupBlock.entriesIn(now.sharedBlocks(old, segment));
@@ -85,6 +89,10 @@ final class SnapshotChanges {
                     "%s of %s, which a trim or purge has removed"
                             .formatted(EntryWriter.counted(trimmed), old.name()));
         }
+    }
+
+    private static boolean isCompactionOf(Segment now, Segment old) {
+        return now.generation() > old.generation() && !now.isLost();
     }
 
     private static long trimOffset(Part part) {

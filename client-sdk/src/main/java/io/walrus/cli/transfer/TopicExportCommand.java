@@ -39,7 +39,8 @@ import picocli.CommandLine.Spec;
 /**
  * {@code walrus topic export TOPIC FILE}: a topic as lines of JSON.
  *
- * <p>An export refuses a file whose last entry is not in the topic.
+ * <p>An export refuses a file whose last entry is not in the topic, unless retention or compaction
+ * may have removed it.
  *
  * <p>If the file ends in an incomplete line, gzip header or gzip member, or in zeros, the export
  * removes that part and resumes. After a wrong checksum, an invalid line or stray bytes, it changes
@@ -56,7 +57,7 @@ import picocli.CommandLine.Spec;
             "An entry that is not valid UTF-8 has \"base64\" instead of \"text\". A record, or an entry of a partitioned topic, has \"walrus_format\":2 and further fields.",
             "",
             "The export moves no cursor, and omits entries that are appended"
-                    + " while it runs. If FILE already holds entries of the topic, the"
+                    + " while it runs, unless compaction requires them. If FILE already holds entries of the topic, the"
                     + " export resumes after the last one. Run the same command again to"
                     + " finish an interrupted export or to add new entries."
         })
@@ -64,6 +65,9 @@ public final class TopicExportCommand implements Runnable {
 
     private static final String STANDARD_OUTPUT = "-";
     private static final int READ_BYTES_MAX = 1 << 20;
+
+    /** How often the end of a compacted partition may be moved. */
+    private static final int EXTENSIONS_MAX = 100;
 
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
@@ -90,12 +94,14 @@ public final class TopicExportCommand implements Runnable {
     @Option(names = "--gzip", description = "Compress with gzip, regardless of the file name.")
     private boolean isGzip;
 
+    private boolean hasTimes;
+
     /**
      * One partition, and the range of it that is exported.
      *
      * @param topicId of the partition that had the name when the export began
      */
-    private record Range(String name, long topicId, Place start, Place end) {}
+    private record Range(String name, long topicId, Place start, Place end, boolean isCompacted) {}
 
     @Override
     public void run() {
@@ -168,6 +174,11 @@ public final class TopicExportCommand implements Runnable {
                                                             + " of "
                                                             + file));
         }
+        if (!end.lasts().isEmpty() && ranges.get(0).isCompacted()) {
+            root().note(
+                            "warning: %s is compacted, so if the last export is older than the topic keeps tombstones, the file may keep deleted keys"
+                                    .formatted(partitions.name()));
+        }
         try (ExportFile target = ExportFile.open(Path.of(file), isZipped, end)) {
             if (end.isTorn()) {
                 root().note("removed the incomplete end of " + file);
@@ -188,15 +199,17 @@ public final class TopicExportCommand implements Runnable {
             String name = state.getKey();
             long topicId = TopicPartitions.idIn(state.getValue());
             EntryLine last = unmatched.remove(Partition.of(name).index());
-            if (last != null) {
-                checkIsOf(connection, name, topicId, last);
-            }
+            boolean isCompacted = "on".equals(state.getValue().getString("compaction"));
             Place start =
                     last == null
                             ? start(connection, name, from)
                             : new Place(last.place().segment(), last.place().offset() + 1);
             Place end = connection.retry(() -> connection.client().end(name));
-            ranges.add(new Range(name, topicId, start, end));
+            var range = new Range(name, topicId, start, end, isCompacted);
+            if (last != null) {
+                checkIsOf(connection, range, last);
+            }
+            ranges.add(range);
         }
         if (!unmatched.isEmpty()) {
             throw new CliFailure(
@@ -208,13 +221,17 @@ public final class TopicExportCommand implements Runnable {
     }
 
     /** A topic of that name may have been deleted and created again. */
-    private void checkIsOf(ServerConnection connection, String name, long topicId, EntryLine last) {
+    private void checkIsOf(ServerConnection connection, Range range, EntryLine last) {
+        String name = range.name();
         EntryLine there =
-                EntryQueue.entryAt(connection.client(), name, topicId, last.place())
+                EntryQueue.entryAt(connection.client(), name, range.topicId(), last.place())
                         .map(entry -> EntryLine.of(entry.place(), entry.stored(), null))
                         .orElse(null);
         if (there == null && isRemoved(connection, name, last.place())) {
             // What the topic keeps begins later; the note at the end says so.
+            return;
+        }
+        if (there == null && range.isCompacted() && last.place().compareTo(range.end()) < 0) {
             return;
         }
         boolean isSame =
@@ -242,42 +259,19 @@ public final class TopicExportCommand implements Runnable {
     private void write(ServerConnection connection, List<Range> ranges, OutputStream out)
             throws IOException {
         long count = 0;
-        boolean hasTimes = true;
+        hasTimes = true;
         for (Range range : ranges) {
-            TopicReader reader =
-                    connection
-                            .client()
-                            .reader(
-                                    range.name(),
-                                    EntryQueue.range(
-                                                    range.name(),
-                                                    range.topicId(),
-                                                    range.start(),
-                                                    range.end())
-                                            .setReadBytesMax(READ_BYTES_MAX));
-            var hasMissed = new AtomicBoolean();
-            reader.missedHandler(missed -> hasMissed.set(true));
-            Integer partition = TopicPartitions.numberIn(range.name());
-            try (var entries = new EntryQueue(reader)) {
-                Optional<Entry> next = entries.take();
-                if (next.map(Entry::place).orElse(range.end()).compareTo(range.start()) > 0
-                        && isRemoved(connection, range.name(), range.start())) {
-                    hasMissed.set(true);
+            String subject = ranges.size() == 1 ? "the topic" : range.name();
+            Optional<Range> rest = Optional.of(range);
+            for (int round = 0; rest.isPresent(); round++) {
+                if (round > EXTENSIONS_MAX) {
+                    throw new CliFailure(
+                            ExitCode.REFUSED,
+                            "%s is compacted and grows faster than it can be exported, so keys may be missing; run the same command again to resume, or use 'walrus backup'"
+                                    .formatted(range.name()));
                 }
-                for (; next.isPresent(); next = entries.take(), count++) {
-                    EntryLine line =
-                            EntryLine.of(next.get().place(), next.get().stored(), partition);
-                    hasTimes &= line.time() != null;
-                    out.write(line.write().getBytes());
-                    out.write('\n');
-                }
-            }
-            if (hasMissed.get()) {
-                root().note(
-                                "some entries after %s are missing because %s no longer retains them"
-                                        .formatted(
-                                                range.start(),
-                                                ranges.size() == 1 ? "the topic" : range.name()));
+                count += write(connection, rest.get(), subject, out);
+                rest = extension(connection, rest.get());
             }
         }
         root().note(
@@ -287,6 +281,60 @@ public final class TopicExportCommand implements Runnable {
                                         hasTimes
                                                 ? ""
                                                 : " without their times, which this server does not report"));
+    }
+
+    /**
+     * Once the segment at the end of a range is sealed, a later record may replace one in the range
+     * before that was read. The export then has to include the later records.
+     */
+    private static Optional<Range> extension(ServerConnection connection, Range done) {
+        if (!done.isCompacted()) {
+            return Optional.empty();
+        }
+        Place end = connection.retry(() -> connection.client().end(done.name()));
+        Place start = done.start().compareTo(done.end()) > 0 ? done.start() : done.end();
+        return end.segment() > done.end().segment()
+                ? Optional.of(new Range(done.name(), done.topicId(), start, end, true))
+                : Optional.empty();
+    }
+
+    /** Returns the number of entries. */
+    private long write(ServerConnection connection, Range range, String subject, OutputStream out)
+            throws IOException {
+        TopicReader reader =
+                connection
+                        .client()
+                        .reader(
+                                range.name(),
+                                EntryQueue.range(
+                                                range.name(),
+                                                range.topicId(),
+                                                range.start(),
+                                                range.end())
+                                        .setReadBytesMax(READ_BYTES_MAX));
+        var hasMissed = new AtomicBoolean();
+        reader.missedHandler(missed -> hasMissed.set(true));
+        Integer partition = TopicPartitions.numberIn(range.name());
+        long count = 0;
+        try (var entries = new EntryQueue(reader)) {
+            Optional<Entry> next = entries.take();
+            if (next.map(Entry::place).orElse(range.end()).compareTo(range.start()) > 0
+                    && isRemoved(connection, range.name(), range.start())) {
+                hasMissed.set(true);
+            }
+            for (; next.isPresent(); next = entries.take(), count++) {
+                EntryLine line = EntryLine.of(next.get().place(), next.get().stored(), partition);
+                hasTimes &= line.time() != null;
+                out.write(line.write().getBytes());
+                out.write('\n');
+            }
+        }
+        if (hasMissed.get()) {
+            root().note(
+                            "some entries after %s are missing because %s no longer retains them"
+                                    .formatted(range.start(), subject));
+        }
+        return count;
     }
 
     private WalrusCommand root() {

@@ -29,8 +29,9 @@ final class BackupCallsTest extends CliAtServer {
                 var calls = new BackupCalls(first, first.frameLimit())) {
             var source = new BackupSource(calls);
 
-            assertThat(source.readSome(part, 1, 3, 1)).contains(List.of(Buffer.buffer("3")));
-            assertThatThrownBy(() -> source.readSome(part, 1, 2, 3))
+            var segment = new BackupManifest.Segment(JsonObject.of("number", 1));
+            assertThat(source.readSome(part, segment, 3, 1)).contains(List.of(Buffer.buffer("3")));
+            assertThatThrownBy(() -> source.readSome(part, segment, 2, 3))
                     .hasMessageContaining("of t from 1:2, but the node sent them from 1:3");
         }
     }

@@ -97,7 +97,7 @@ final class ModuleMap {
             node.routing            : client metadata metadata.lease node.append node.commit node.group node.peer node.plane node.read node.segment node.storage node.task node.topic node.wait protocol
             node.maintenance        : metadata node.append node.coordinator node.cursor node.group node.peer node.plane node.replica node.retention node.routing node.segment node.storage node.task node.wait
             node.verb               : client metadata metadata.lease node.backup node.commit node.cursor node.group node.maintenance node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.upgrade node.wait protocol
-            node.wiring.data        : metadata metadata.lease node.append node.commit node.coordinator node.cursor node.group node.maintenance node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.verb node.wait protocol
+            node.wiring.data        : metadata metadata.lease node.append node.backup node.commit node.coordinator node.cursor node.group node.maintenance node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.verb node.wait protocol
             node.membership         : metadata metadata.lease metadata.raft node.segment node.upgrade node.verb node.wiring.data protocol
             node.observe            : client metadata metadata.raft node.commit node.coordinator node.group node.peer node.plane node.read node.retention node.segment node.storage node.task node.wiring.data protocol text wal
             node.doctor             : node.observe node.storage text wal

@@ -384,7 +384,7 @@ final class ScriptedHolesTest {
                             List.of(
                                     new BackupCommand.Dump(topic, 1, 2, 1 << 20),
                                     new BackupCommand.Dump(topic, 1, 4, 1 << 20),
-                                    new BackupCommand.Digest(topic, 1, 0, 3))) {
+                                    new BackupCommand.Digest(topic, 1, 0, 0, 3))) {
                         var refusal =
                                 (Reply.Err)
                                         script.clients.await(script.clients.connect().send(atHole));

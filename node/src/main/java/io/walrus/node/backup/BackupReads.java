@@ -1,5 +1,6 @@
 package io.walrus.node.backup;
 
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
@@ -11,44 +12,46 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicOffsets;
-import io.walrus.node.replica.ReplicaRequests;
-import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.SegmentReads;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.EntriesDigest;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /** Reads a cluster for a backup, and changes nothing. Any thread may call; nothing blocks. */
 public final class BackupReads {
 
     private static final int PAGE_PARTITIONS_MAX = 2_000;
     private static final int DIGEST_READ_BYTES = 256 << 10;
+    private static final int DIGEST_ENTRIES_MAX = 1_000_000;
 
     private final MetadataService metadata;
     private final SegmentReader reads;
     private final SharedCursors cursors;
-    private final ReplicaRequests replicas;
+    private final SegmentReads local;
     private final SharedRounds<Boolean> catchUps;
 
     public BackupReads(
             MetadataService metadata,
             SegmentReader reads,
             SharedCursors cursors,
-            ReplicaRequests replicas) {
-
+            SegmentReads local) {
         this.metadata = metadata;
         this.reads = reads;
         this.cursors = cursors;
-        this.replicas = replicas;
+        this.local = local;
         this.catchUps = new SharedRounds<>(metadata::catchUp);
     }
 
@@ -105,26 +108,32 @@ public final class BackupReads {
     }
 
     /**
-     * Answers SNAPSHOT on the partition's leader. It catches up first, because named cursors may
-     * have been committed on other nodes.
+     * Answers SNAPSHOT and SNAPX on the partition's leader. It catches up first, because named
+     * cursors may have been committed on other nodes.
      */
-    public CompletionStage<Reply> snapshot(StoredTopic topic) {
+    public CompletionStage<Reply> snapshot(StoredTopic topic, boolean acceptsCompacted) {
         return catchUps.next()
                 .thenCompose(
                         isUpToDate ->
                                 isUpToDate
-                                        ? describe(topic)
+                                        ? describe(topic, acceptsCompacted)
                                         : CompletableFuture.failedStage(
                                                 new RefusedException(Refusals.unreachable())));
     }
 
     /** Reads the cursors before the end, so that none of them is beyond it. */
-    private CompletionStage<Reply> describe(StoredTopic stored) {
+    private CompletionStage<Reply> describe(StoredTopic stored, boolean acceptsCompacted) {
         ClusterMetadata view = metadata.view();
         TopicMetadata topic =
                 stored.knownIn(view)
                         .orElseThrow(
                                 () -> new RefusedException(Reply.Err.unknownTopic(stored.name())));
+        if (!acceptsCompacted && topic.segments().stream().anyMatch(one -> one.generation() > 0)) {
+            throw new RefusedException(
+                    ErrorCode.UNSUPPORTED,
+                    "the topic %s is compacted, which this version of 'walrus backup' cannot store; run the backup with the nodes' version of walrus"
+                            .formatted(topic.topicName()));
+        }
         Optional<SegmentMetadata> open = topic.openSegment();
         if (open.isEmpty()
                 || topic.segments().stream()
@@ -151,56 +160,102 @@ public final class BackupReads {
                                                                         .encode())));
     }
 
-    /** Answers DUMP from any replica. It fails at a hole, which a backup cannot represent. */
+    /**
+     * Answers DUMP and DUMPX from any replica.
+     *
+     * @param request the command as it was sent, which another replica may have to answer
+     */
     public CompletionStage<Reply> dump(
-            StoredSegment segment, BackupCommand.Dump dump, boolean isForwarded) {
-        return reads.ask(
-                segment,
-                dump,
-                isForwarded,
-                Reply.empty(),
-                () -> read(segment, dump.offset(), dump.maxBytes()).thenApply(batch -> batch));
+            StoredSegment segment,
+            BackupCommand.Dump dump,
+            Command.OnTopic request,
+            boolean isForwarded) {
+        return ask(
+                segment, request, isForwarded, Reply.empty(), end -> dumpHere(segment, dump, end));
+    }
+
+    private CompletionStage<Reply> dumpHere(
+            StoredSegment segment, BackupCommand.Dump dump, long end) {
+        if (dump.offset() >= end) {
+            return CompletableFuture.completedStage(Reply.empty());
+        }
+        var entries = new ArrayList<Buffer>();
+        var range =
+                new DumpedRange(local, segment, dump.offset(), end, dump.maxBytes(), entries::add);
+        return range.readSome()
+                .thenApply(read -> new Reply.Batch(segment.number(), range.next(), entries));
     }
 
     /** Answers DIGEST from any replica. */
     public CompletionStage<Reply> digest(
-            StoredSegment segment, BackupCommand.Digest range, boolean isForwarded) {
-        return reads.ask(
+            StoredSegment segment, BackupCommand.Digest request, boolean isForwarded) {
+        return ask(
                 segment,
-                range,
+                request,
                 isForwarded,
                 digestReply(new EntriesDigest()),
-                () -> digest(segment, range.offset(), range.count(), new EntriesDigest()));
+                end -> digestHere(segment, request, end));
     }
 
-    /** Holds one read in memory at a time. */
-    private CompletionStage<Reply> digest(
-            StoredSegment segment, long offset, int count, EntriesDigest digest) {
-        return read(segment, offset, DIGEST_READ_BYTES)
-                .thenCompose(
-                        batch -> {
-                            int read = Math.min(count, batch.entries().size());
-                            batch.entries().subList(0, read).forEach(digest::add);
-                            return read == count
-                                    ? CompletableFuture.completedStage(digestReply(digest))
-                                    : digest(segment, batch.nextOffset(), count - read, digest);
-                        });
+    private CompletionStage<Reply> digestHere(
+            StoredSegment segment, BackupCommand.Digest request, long segmentEnd) {
+        var digest = new EntriesDigest();
+        long end = Math.min(segmentEnd, request.offset() + request.count());
+        long from = Math.min(request.offset(), end);
+        return new DumpedRange(local, segment, from, end, DIGEST_READ_BYTES, digest::add)
+                .readAll(DIGEST_ENTRIES_MAX)
+                .thenApply(read -> digestReply(digest));
     }
 
     private static Reply digestReply(EntriesDigest digest) {
         return new Reply.Json(JsonObject.of("sha256", digest.finish()).encode());
     }
 
-    private CompletionStage<Reply.Batch> read(StoredSegment segment, long offset, int bytesMax) {
-        return replicas.raw(segment, offset, bytesMax)
-                .thenApply(
-                        found -> {
-                            if (found instanceof Reply.Batch batch) {
-                                return batch;
-                            }
-                            throw Reason.PEER_UNAVAILABLE.refusal(
-                                    "entry %d of %s is not on this replica; try again"
-                                            .formatted(offset, segment));
-                        });
+    /**
+     * Has a replica of exactly that generation answer. The client may have seen the generation on
+     * another node, so this one catches up before it calls it replaced.
+     *
+     * @param here answers from this node's copy, given the end of the segment
+     */
+    private CompletionStage<Reply> ask(
+            StoredSegment segment,
+            Command.OnTopic request,
+            boolean isForwarded,
+            Reply ifEmpty,
+            Function<Long, CompletionStage<Reply>> here) {
+        CompletionStage<Boolean> current =
+                find(segment).isPresent()
+                        ? CompletableFuture.completedStage(true)
+                        : catchUps.next();
+        return current.thenCompose(
+                isUpToDate -> {
+                    if (!isUpToDate) {
+                        throw Refusals.noQuorum();
+                    }
+                    long end = require(segment).count().orElse(Long.MAX_VALUE);
+                    return reads.ask(segment, request, isForwarded, ifEmpty, () -> here.apply(end))
+                            .thenApply(
+                                    reply -> {
+                                        // A copy that was deleted meanwhile may look like a hole.
+                                        require(segment);
+                                        return reply;
+                                    });
+                });
+    }
+
+    private Optional<SegmentMetadata> find(StoredSegment segment) {
+        return segment.knownIn(metadata.view())
+                .filter(known -> known.number() == segment.number())
+                .filter(known -> known.generation() == segment.generation());
+    }
+
+    private SegmentMetadata require(StoredSegment segment) {
+        return find(segment)
+                .orElseThrow(
+                        () ->
+                                new RefusedException(
+                                        ErrorCode.GONE,
+                                        "%s was compacted or removed; take a new snapshot of the partition"
+                                                .formatted(segment)));
     }
 }

@@ -3,6 +3,8 @@ package io.walrus.node.backup;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.Compacted;
+import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -57,6 +59,7 @@ final class PartitionSnapshot {
                             .put("number", segment.number())
                             .put("epoch", segment.epoch())
                             .put("count", isOpen ? openCount : segment.count().orElse(0));
+            segment.compacted().ifPresent(result -> json.put("compacted", write(result, segment)));
             segments.add(!isOpen && segment.isLost(view) ? markLost(json, segment) : json);
         }
         var json =
@@ -84,6 +87,28 @@ final class PartitionSnapshot {
                                         new JsonObject()
                                                 .put("segment", producers.segment())
                                                 .put("base64", producers.base64())));
+        topic.compaction()
+                .ifPresent(
+                        passes ->
+                                json.put(
+                                        "compaction",
+                                        new JsonObject()
+                                                .put("generation", passes.generation())
+                                                .put("cleaned_offset", passes.cleanedOffset())));
+        return json;
+    }
+
+    /** The size is included because the remaining entries do not show the times of the range. */
+    private static JsonObject write(Compacted result, SegmentMetadata segment) {
+        var parts = new JsonArray();
+        result.parts().forEach(part -> parts.add(JsonArray.of(part.number(), part.start())));
+        var json =
+                new JsonObject()
+                        .put("generation", result.generation())
+                        .put("records", result.records())
+                        .put("tombstones", result.tombstones())
+                        .put("parts", parts);
+        segment.size().ifPresent(size -> json.put("size", write(size)));
         return json;
     }
 
@@ -109,9 +134,11 @@ final class PartitionSnapshot {
      * @param next the placement of the open segment
      * @param givesUp whether the segments that the backup lacks are marked as given up, which
      *     requires {@link io.walrus.metadata.FeatureLevel#RECOVERY}
+     * @param nowMillis the time from which tombstones age again, so that the restored consumers
+     *     have as long to read them as the original ones had
      * @throws RuntimeException if a field is missing or invalid
      */
-    static TopicMetadata read(JsonObject json, Placement next, boolean givesUp) {
+    static TopicMetadata read(JsonObject json, Placement next, boolean givesUp, long nowMillis) {
         String name = TopicName.check(json.getString("name"));
         List<SegmentMetadata> segments = segments(json, next, givesUp);
         JsonObject settings = json.getJsonObject("settings");
@@ -150,7 +177,29 @@ final class PartitionSnapshot {
                                 producers ->
                                         new ProducerCheckpoint(
                                                 producers.getInteger("segment"),
-                                                producers.getString("base64"))));
+                                                producers.getString("base64"))),
+                Optional.ofNullable(json.getJsonObject("compaction"))
+                        .map(passes -> compactionIn(passes, nowMillis)));
+    }
+
+    private static CompactionState compactionIn(JsonObject json, long nowMillis) {
+        long cleaned = json.getLong("cleaned_offset");
+        return new CompactionState(
+                json.getLong("generation"),
+                false,
+                cleaned,
+                cleaned == 0 ? List.of() : List.of(new CompactionState.Mark(cleaned, nowMillis)));
+    }
+
+    private static Compacted compactedIn(JsonObject json) {
+        return new Compacted(
+                json.getLong("generation"),
+                json.getLong("records"),
+                json.getLong("tombstones"),
+                json.getJsonArray("parts").stream()
+                        .map(JsonArray.class::cast)
+                        .map(part -> new Compacted.Part(part.getInteger(0), part.getLong(1)))
+                        .toList());
     }
 
     static RetentionRule rule(String word) {
@@ -177,14 +226,14 @@ final class PartitionSnapshot {
             base = sealed.endOffset().orElseThrow();
         }
         SegmentMetadata last = segments.get(segments.size() - 1);
-        int step = last.isSealedEmpty() ? 0 : 1;
+        int step = last.isSealedEmpty() && last.compacted().isEmpty() ? 0 : 1;
         if (step == 0) {
             segments.remove(segments.size() - 1);
         }
         // The metadata fills in the stores when the restore finishes.
         segments.add(
                 new SegmentMetadata(
-                        last.number() + step,
+                        last.parts().get(last.parts().size() - 1).number() + step,
                         OptionalLong.of(base),
                         SegmentState.OPEN,
                         last.epoch() + step,
@@ -222,10 +271,11 @@ final class PartitionSnapshot {
                                                         one.getInteger("node"),
                                                         one.getString("store")))
                                 .toList();
+        Optional<JsonObject> compacted = Optional.ofNullable(json.getJsonObject("compacted"));
         Optional<SegmentSize> size =
                 count == 0
                         ? Optional.of(SegmentSize.EMPTY)
-                        : Optional.ofNullable(json.getJsonObject("size"))
+                        : Optional.ofNullable(compacted.orElse(json).getJsonObject("size"))
                                 .map(one -> sizeIn(one, count));
         return new SegmentMetadata(
                 number,
@@ -238,7 +288,10 @@ final class PartitionSnapshot {
                 holders.stream().map(Replica::node).toList(),
                 OptionalLong.of(count),
                 holders.stream().map(Replica::storeId).toList(),
-                size);
+                size,
+                false,
+                Loss.NONE,
+                compacted.map(PartitionSnapshot::compactedIn));
     }
 
     static SegmentSize sizeIn(JsonObject json, long count) {

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
@@ -41,9 +42,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Answers RESTORE and LOAD. The node that the client talks to chooses the replicas and passes the
- * entries on to them. It keeps no state, so the client can continue on any other node. Any thread
- * may call; nothing blocks.
+ * Answers RESTORE, LOAD and LOADX. The node that the client talks to chooses the replicas and
+ * passes the entries on to them. It keeps no state, so the client can continue on any other node.
+ * Any thread may call; nothing blocks.
  */
 public final class Restores {
 
@@ -68,7 +69,13 @@ public final class Restores {
         this.peers = peers;
         this.liveNodes = liveNodes;
         this.topicsMax = topicsMax;
-        this.segments = new RestoredSegments(store.replicas());
+        this.segments = new RestoredSegments(store);
+        metadata.onChange(
+                change -> {
+                    if (metadata.view().restore().isEmpty()) {
+                        segments.forgetUnfinished();
+                    }
+                });
     }
 
     /**
@@ -83,10 +90,12 @@ public final class Restores {
         JsonObject step;
         MetadataCommand command;
         int partitions;
+        boolean isCompacted;
         try {
             step = new JsonObject(request.step());
             command = commandOf(step, true);
             partitions = step.getInteger("partitions", 0);
+            isCompacted = step.getBoolean("compacted", false);
         } catch (RefusedException notNow) {
             throw notNow;
         } catch (RuntimeException invalid) {
@@ -95,6 +104,27 @@ public final class Restores {
                     "expected a step of a restore as 'walrus restore' sends it, got: "
                             + String.valueOf(invalid.getMessage()).lines().findFirst().orElse(""));
         }
+        return isCompacted
+                ? upToDate()
+                        .thenAccept(Restores::checkMayHaveCompacted)
+                        .thenCompose(checked -> perform(request, step, command, partitions))
+                : perform(request, step, command, partitions);
+    }
+
+    private static void checkMayHaveCompacted(ClusterMetadata view) {
+        if (view.featureLevel() < FeatureLevel.RECOVERY) {
+            throw new RefusedException(
+                    ErrorCode.UNSUPPORTED,
+                    "restoring a compacted topic requires feature level %d, but the cluster is at level %d; run 'walrus cluster upgrade' first"
+                            .formatted(FeatureLevel.RECOVERY, view.featureLevel()));
+        }
+    }
+
+    private CompletionStage<Reply> perform(
+            BackupCommand.Restore request,
+            JsonObject step,
+            MetadataCommand command,
+            int partitions) {
         if (command instanceof OperationsCommand.BeginRestore) {
             checkLimit("the backup has", partitions);
             return begin(request, command);
@@ -149,7 +179,9 @@ public final class Restores {
                                 snapshot.getString("name"),
                                 0);
                 yield new OperationsCommand.StagePartition(
-                        backupId, PartitionSnapshot.read(snapshot, next, givesUp));
+                        backupId,
+                        PartitionSnapshot.read(
+                                snapshot, next, givesUp, store.clock().latestMillis()));
             }
             case "finish" ->
                     new OperationsCommand.FinishRestore(
@@ -210,6 +242,16 @@ public final class Restores {
      * @param isForwarded whether another node has chosen this one as a replica
      */
     public CompletionStage<Reply> load(BackupCommand.Load load, boolean isForwarded) {
+        return load(load, load, 0, isForwarded);
+    }
+
+    /** Likewise, for LOADX. */
+    public CompletionStage<Reply> load(BackupCommand.LoadCompacted request, boolean isForwarded) {
+        return load(request, request.load(), request.generation(), isForwarded);
+    }
+
+    private CompletionStage<Reply> load(
+            Command request, BackupCommand.Load load, long generation, boolean isForwarded) {
         ClusterMetadata known = metadata.view();
         return (isReserved(load, known) ? CompletableFuture.completedStage(known) : upToDate())
                 .thenCompose(
@@ -220,16 +262,19 @@ public final class Restores {
                                         "LOAD requires a restore in progress, and there is none for %s with id %d"
                                                 .formatted(load.partition(), load.topicId()));
                             }
+                            if (generation > 0) {
+                                checkMayHaveCompacted(view);
+                            }
                             return isForwarded
-                                    ? loadHere(load).thenApply(Loaded::toReply)
+                                    ? loadHere(load, generation).thenApply(Loaded::toReply)
                                     : onAll(
                                                     placement(
                                                                     load.replicas(),
                                                                     load.partition(),
                                                                     load.segment())
                                                             .replicas(),
-                                                    load,
-                                                    () -> loadHere(load),
+                                                    request,
+                                                    () -> loadHere(load, generation),
                                                     Loaded::in)
                                             .thenApply(all -> Loaded.combine(all).toReply());
                         });
@@ -243,10 +288,11 @@ public final class Restores {
                 .isPresent();
     }
 
-    private CompletionStage<Loaded> loadHere(BackupCommand.Load load) {
+    private CompletionStage<Loaded> loadHere(BackupCommand.Load load, long generation) {
         StoredSegment segment =
                 new StoredTopic(Partition.of(load.partition()).storedName(), load.topicId())
-                        .segment(load.segment());
+                        .segment(load.segment())
+                        .withGeneration(generation);
         CompletionStage<Long> loaded;
         try {
             loaded = segments.load(segment, load.total(), load.offset(), load.entries());
@@ -254,9 +300,10 @@ public final class Restores {
             throw new RefusedException(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage()));
         }
         Map<Integer, String> here = Map.of(self.nodeId(), self.storeId());
+        // The snapshot has the size of a compacted segment, with the times of its whole range.
         return loaded.thenCompose(
                 count ->
-                        count < load.total()
+                        count < load.total() || generation > 0
                                 ? CompletableFuture.completedStage(
                                         new Loaded(count, here, false, Optional.empty()))
                                 : store.sizeForSeal(metadata.view(), segment, count)
@@ -319,7 +366,9 @@ public final class Restores {
      * The result of a LOAD on one or several replicas.
      *
      * @param holders the store of each replica, by node
-     * @param size that of a complete segment, if it is known
+     * @param isComplete whether the reply has a size, which only a complete segment that is not
+     *     compacted has
+     * @param size that size, if it is known
      */
     private record Loaded(
             long stored,

@@ -70,7 +70,7 @@ public final class NativeVerbs {
                             changes.setDefaultRetention(
                                     RetentionHandlers.rule(((Command.KeepAll) command).rule())),
                             answer);
-            case CATALOG, RESTORE, LOAD ->
+            case CATALOG, RESTORE, LOAD, LOADX ->
                     Future.succeededFuture((BackupCommand) command)
                             .compose(request -> Future.fromCompletionStage(backup(request, isPeer)))
                             .otherwise(Refusals::of)
@@ -118,6 +118,9 @@ public final class NativeVerbs {
 
     private CompletionStage<Reply> backup(BackupCommand command, boolean isPeer) {
         if (command instanceof BackupCommand.Load load) {
+            return handlers.restores().load(load, isPeer);
+        }
+        if (command instanceof BackupCommand.LoadCompacted load) {
             return handlers.restores().load(load, isPeer);
         }
         return command instanceof BackupCommand.Restore step

@@ -131,6 +131,8 @@ public final class ReplyMemory {
             return read.maxBytes();
         } else if (command instanceof BackupCommand.Dump dump) {
             return dump.maxBytes();
+        } else if (command instanceof BackupCommand.DumpCompacted compacted) {
+            return compacted.dump().maxBytes();
         } else if (command instanceof GroupCommand.TakeRecords records) {
             return records.take().maxBytes();
         } else if (command instanceof RecordCommand.Get get) {
@@ -159,6 +161,9 @@ public final class ReplyMemory {
             return new Command.ReadTimed(read.topic(), read.segment(), read.offset(), bytes);
         } else if (command instanceof BackupCommand.Dump dump) {
             return new BackupCommand.Dump(dump.topic(), dump.segment(), dump.offset(), bytes);
+        } else if (command instanceof BackupCommand.DumpCompacted compacted) {
+            return new BackupCommand.DumpCompacted(
+                    (BackupCommand.Dump) limited(compacted.dump(), bytes), compacted.generation());
         } else if (command instanceof RecordCommand.Read read) {
             return new RecordCommand.Read(read.topic(), read.segment(), read.offset(), bytes);
         } else if (command instanceof PlacedRead read) {

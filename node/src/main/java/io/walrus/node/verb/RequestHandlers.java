@@ -7,6 +7,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.backup.BackupReads;
+import io.walrus.node.backup.CompactionPauses;
 import io.walrus.node.backup.Restores;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.cursor.CursorBounds;
@@ -88,6 +89,7 @@ public final class RequestHandlers {
             ReplicaRequests replicas,
             TopicSizes sizes,
             RetentionMonitor retention,
+            CompactionPauses pauses,
             ReplyMemory replyMemory,
             LongSupplier clockNanos) {
         this.replyMemory = replyMemory;
@@ -119,9 +121,15 @@ public final class RequestHandlers {
         on(RecordCommand.Offsets.class, offsets::offsets);
 
         var backups =
-                new BackupHandlers(forwarder, new BackupReads(metadata, reads, cursors, replicas));
+                new BackupHandlers(
+                        forwarder,
+                        new BackupReads(metadata, reads, cursors, store.reads()),
+                        pauses);
         on(BackupCommand.Snapshot.class, backups::snapshot);
+        on(BackupCommand.SnapshotCompacted.class, backups::snapshot);
+        on(BackupCommand.Pause.class, backups::pause);
         on(BackupCommand.Dump.class, backups::dump);
+        on(BackupCommand.DumpCompacted.class, backups::dumpCompacted);
         on(BackupCommand.Digest.class, backups::digest);
         var commits = new CommitHandlers(forwarder, metadata, committedOffsets, this::run);
         on(KafkaCommand.KafkaConfigs.class, commits::configs);

@@ -6,6 +6,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendRouter;
+import io.walrus.node.backup.CompactionPauses;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.cursor.SharedCursors;
@@ -247,6 +248,7 @@ public final class DataPlaneWiring {
                         replication.requests(),
                         sizes,
                         retention,
+                        new CompactionPauses(self, metadata, peers, (topic, millis) -> {}),
                         new ReplyMemory(memory),
                         clockNanos);
 
