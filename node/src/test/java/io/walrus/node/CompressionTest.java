@@ -78,7 +78,7 @@ final class CompressionTest {
     }
 
     @Test
-    void oldSegmentsAreCompressedOnceTheNodeTheClusterAndTheTopicAllowIt() {
+    void oldSegmentsAreCompressedOnceTheNodeAndTheTopicAllowIt() {
         try (var fixture =
                 NodeFixture.start(
                         dir,

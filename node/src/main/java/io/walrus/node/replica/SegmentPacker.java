@@ -20,6 +20,7 @@ import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
+import io.walrus.wal.WalOptions;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -199,9 +200,10 @@ public final class SegmentPacker {
                 .whenComplete((done, failure) -> reserved.close());
     }
 
-    /** Both forms exist for a while, and the copy must not take the space that appends need. */
+    /** Both forms and a preallocated file exist for a while, and appends must not lack space. */
     private CompletionStage<Void> requireRoom(StoredSegment segment) {
-        long bytes = store.packed().storedBytes(segment) / 2;
+        long original = store.packed().storedBytes(segment);
+        long bytes = original + Math.min(2 * original, WalOptions.FILE_BYTES_DEFAULT);
         CompletionStage<Void> probed =
                 store.disk().hasProbed() && store.disk().hasRoomFor(bytes)
                         ? CompletableFuture.completedStage(null)

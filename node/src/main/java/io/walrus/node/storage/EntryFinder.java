@@ -116,12 +116,15 @@ final class EntryFinder {
                     return true;
                 };
         long next = 0;
-        long from;
-        do {
-            from = next;
-            next = log.visit(key.segment(), from, visitor);
-        } while (next > from);
-        return rows;
+        while (true) {
+            long from = next;
+            next =
+                    replicas.read(
+                            key.segment(), from, () -> log.visit(key.segment(), from, visitor));
+            if (next == from) {
+                return rows;
+            }
+        }
     }
 
     private static void add(NavigableMap<Long, Row> rows, long sequence, long offset) {

@@ -2,7 +2,6 @@ package io.walrus.node.storage;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.RecordFormat;
-import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
@@ -97,10 +96,6 @@ public final class EntryHeader {
     /** The index of the plain payload, which for a record is its value. */
     public static int payloadStart(ByteBuffer stored, int headerEnd) {
         return isRecord(stored) ? RecordFormat.valueStart(stored, headerEnd) : headerEnd;
-    }
-
-    static ProducerSequence markOf(Entry stored) {
-        return markOf(stored.offset(), stored.payload());
     }
 
     static ProducerSequence markOf(long offset, ByteBuffer stored) {

@@ -79,6 +79,11 @@ final class PackedBlock implements BlockCache.Cached {
         starts[++count] = end;
     }
 
+    /** Empties a block that no reader has seen. */
+    void clear() {
+        count = 0;
+    }
+
     int count() {
         return count;
     }

@@ -26,7 +26,7 @@ public final class PackedWriter {
     private final int blockBytes;
     private final PackedIndex index = new PackedIndex();
 
-    private PackedBlock block = new PackedBlock(0, 0);
+    private PackedBlock block;
     private long nextOffset;
     private long storedBytes;
     private long unconfirmedBytes;
@@ -46,6 +46,7 @@ public final class PackedWriter {
         this.count = count;
         this.codec = codec;
         this.blockBytes = blockBytes;
+        this.block = new PackedBlock(0, blockBytes);
     }
 
     /**
@@ -124,7 +125,11 @@ public final class PackedWriter {
         }
         write(stored);
         index.add(block);
-        block = new PackedBlock(block.count(), blockBytes);
+        if (block.entryBytes() > blockBytes) {
+            block = new PackedBlock(0, blockBytes);
+        } else {
+            block.clear();
+        }
     }
 
     private synchronized void write(StoredBlock stored) {

@@ -28,6 +28,7 @@ public final class SegmentReads {
     private final Wal wal;
     private final SegmentLog log;
     private final PackedSegments packed;
+    private final StoredLog forms;
     private final ReplicaStore replicas;
     private final SegmentWriters writers;
     private final EntryFinder finder;
@@ -52,6 +53,7 @@ public final class SegmentReads {
         this.wal = wal;
         this.log = log;
         this.packed = packed;
+        this.forms = new StoredLog(wal, packed);
         this.replicas = replicas;
         this.writers = writers;
         this.finder = finder;
@@ -140,11 +142,8 @@ public final class SegmentReads {
                 segment,
                 0,
                 () ->
-                        new StoredLog(wal, packed)
-                                .inEitherForm(
-                                        segment,
-                                        inOriginal,
-                                        blocks -> blocks.offsetAtTime(epochMillis)));
+                        forms.inEitherForm(
+                                segment, inOriginal, blocks -> blocks.offsetAtTime(epochMillis)));
     }
 
     /**

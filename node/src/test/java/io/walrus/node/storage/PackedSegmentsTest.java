@@ -144,6 +144,24 @@ final class PackedSegmentsTest {
     }
 
     @Test
+    void readThatLosesTheOriginalUsesThePackedForm() {
+        SegmentStore store = open("a", ZSTD);
+        List<Entry> entries = append(store);
+
+        List<Entry> read =
+                new StoredLog(wal(), store.packed())
+                        .inEitherForm(
+                                WRITTEN,
+                                () -> {
+                                    pack(store, COUNT);
+                                    return wal().readAt(SegmentStreams.streamOf(WRITTEN), 0, 1);
+                                },
+                                blocks -> blocks.entries(0, 1));
+
+        assertThat(read).containsExactly(entries.get(0));
+    }
+
+    @Test
     void packedReplicaAnswersLikeTheOriginalAndRecreatesNothing() {
         SegmentStore original = open("a", ZSTD);
         List<Entry> entries = append(original);
