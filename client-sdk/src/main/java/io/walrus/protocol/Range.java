@@ -47,6 +47,10 @@ final class Range {
         check(0 <= offset, "offset must be at least 0", offset);
     }
 
+    static void generation(long generation) {
+        check(1 <= generation, "generation must be at least 1", generation);
+    }
+
     static void epochMillis(long epochMillis) {
         check(0 <= epochMillis, "epochMillis must be at least 0", epochMillis);
     }

@@ -84,6 +84,48 @@ final class ReplicaVerbs {
                     (raw, out) ->
                             out.number(raw.segment()).number(raw.offset()).number(raw.maxBytes()));
 
+    static final VerbRow<GenerationCommand.Copy> COPYGEN =
+            new VerbRow<>(
+                    GenerationCommand.Copy.class,
+                    Effect.REPEATABLE,
+                    Group.REPLICATE,
+                    Access.NODES,
+                    ReplyForm.OK,
+                    "COPYGEN <topic> <segment> <generation> <count> <node>",
+                    in ->
+                            new GenerationCommand.Copy(
+                                    in.name(),
+                                    in.integer(),
+                                    in.number(),
+                                    in.number(),
+                                    in.integer()),
+                    (copy, out) ->
+                            out.number(copy.segment())
+                                    .number(copy.generation())
+                                    .number(copy.count())
+                                    .number(copy.node()));
+
+    static final VerbRow<GenerationCommand.Blocks> BLOCKS =
+            new VerbRow<>(
+                    GenerationCommand.Blocks.class,
+                    Effect.NONE,
+                    Group.REPLICATE,
+                    Access.NODES,
+                    ReplyForm.BATCH,
+                    "BLOCKS <topic> <segment> <generation> <block> <codec>",
+                    in ->
+                            new GenerationCommand.Blocks(
+                                    in.name(),
+                                    in.integer(),
+                                    in.number(),
+                                    in.number(),
+                                    in.integer()),
+                    (it, out) ->
+                            out.number(it.segment())
+                                    .number(it.generation())
+                                    .number(it.block())
+                                    .number(it.codec()));
+
     static final VerbRow<Command.Sizes> SIZES =
             new VerbRow<>(
                     Command.Sizes.class,

@@ -486,6 +486,8 @@ public enum Verb {
             "UPGRADE <level>",
             in -> new Command.Upgrade(in.integer()),
             (upgrade, out) -> out.number(upgrade.level())),
+    COPYGEN(ReplicaVerbs.COPYGEN),
+    BLOCKS(ReplicaVerbs.BLOCKS),
     WATCH(ReplicaVerbs.WATCH);
 
     /** The effect of sending the same request twice. */

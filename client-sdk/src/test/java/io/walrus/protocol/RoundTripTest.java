@@ -259,6 +259,14 @@ class RoundTripTest {
                 Combinators.combine(topic, Arbitraries.of("", "g", " größe & co\n"))
                         .as(KafkaCommand.KafkaGroup::new),
                 Combinators.combine(topic, segment).as(RecordCommand.Producers::new),
+                Combinators.combine(topic, segment, offset)
+                        .as(
+                                (name, number, count) ->
+                                        new GenerationCommand.Copy(name, number, 4, count, 2)),
+                Combinators.combine(topic, segment, offset)
+                        .as(
+                                (name, number, block) ->
+                                        new GenerationCommand.Blocks(name, number, 4, block, 1)),
                 topic.map(
                         name -> new KafkaCommand.KafkaConfigs(name, List.of(Buffer.buffer("{}")))),
                 Combinators.combine(topic, small)

@@ -1,6 +1,6 @@
 package io.walrus.node.replica;
 
-import io.walrus.metadata.MetadataCommand.ChangeReplica;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
@@ -26,7 +26,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /**
  * Removes this node's copy of a sealed segment if a part of it is unreadable or missing, so that it
  * is copied anew; one segment at a time. Before that another node has to read all of its own copy:
- * two copies may be damaged in different places. Any thread; nothing blocks.
+ * two copies may be damaged in different places.
+ *
+ * <p>If every copy is damaged, the holder with the lowest id has a spare node assemble a whole one.
+ * Without a spare node, it removes its own copy if the others together can read everything. Only
+ * that holder may do so, or two could each rely on the other's pieces. Any thread; nothing blocks.
  */
 final class DamagedReplicas {
 
@@ -36,6 +40,7 @@ final class DamagedReplicas {
     private final MetadataService metadata;
     private final SegmentStore store;
     private final SegmentCopier copier;
+    private final SpareCopies spares;
     private final Stalls stalls;
     private final SerialTask replacing = new SerialTask(this::replaceNext);
     private final Queue<StoredSegment> due = new ConcurrentLinkedQueue<>();
@@ -48,11 +53,13 @@ final class DamagedReplicas {
             MetadataService metadata,
             SegmentStore store,
             SegmentCopier copier,
+            SpareCopies spares,
             Stalls stalls) {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
         this.copier = copier;
+        this.spares = spares;
         this.stalls = stalls;
     }
 
@@ -106,11 +113,7 @@ final class DamagedReplicas {
         }
         Stalls.Work work =
                 segment.track(stalls, Stalls.Kind.COPY, () -> damaged(segment).isPresent());
-        List<Integer> others =
-                known.get().holders(metadata.view()).stream()
-                        .filter(node -> node != self.nodeId())
-                        .toList();
-        return copier.findWhole(segment, known.get().count().getAsLong(), others, work::progressed)
+        return findSources(segment, known.get(), copier.repairPace(work::progressed))
                 .thenCompose(
                         other ->
                                 copier.remove(segment, () -> remove(segment))
@@ -120,9 +123,9 @@ final class DamagedReplicas {
                             if (failure == null) {
                                 LOG.log(
                                         System.Logger.Level.WARNING,
-                                        "{0} was damaged on this node and will be copied again; node {1} has a complete replica",
+                                        "{0} was damaged on this node and will be copied again; all of it is readable on {1}",
                                         segment,
-                                        Integer.toString(other));
+                                        other);
                             } else {
                                 work.failed(
                                         "the replica on this node is damaged, but is kept until another node has verified its own: "
@@ -131,9 +134,45 @@ final class DamagedReplicas {
                         });
     }
 
+    /** Completes with the other nodes that have read all of the segment, for the log. */
+    private CompletionStage<String> findSources(
+            StoredSegment segment, SegmentMetadata known, PieceReader.Pace pace) {
+        List<Integer> others =
+                SegmentBalance.without(known.holders(metadata.view()), self.nodeId());
+        boolean isFirst =
+                !others.isEmpty() && others.stream().allMatch(node -> node > self.nodeId());
+        return copier.pieces()
+                .findWhole(segment, known.count().getAsLong(), others, pace)
+                .thenApply(node -> "node " + node)
+                .exceptionallyCompose(
+                        failure ->
+                                isFirst && PieceReader.isDamage(failure)
+                                        ? combine(segment, known, others, pace)
+                                        : CompletableFuture.failedStage(failure));
+    }
+
+    private CompletionStage<String> combine(
+            StoredSegment segment,
+            SegmentMetadata known,
+            List<Integer> others,
+            PieceReader.Pace pace) {
+        ClusterMetadata view = metadata.view();
+        long count = known.count().getAsLong();
+        Optional<Replica> spare = spares.choose(view, known);
+        if (spare.isEmpty()) {
+            return copier.pieces()
+                    .check(segment, count, others, pace)
+                    .thenApply(whole -> "nodes " + others);
+        }
+        return copier.pieces()
+                .check(segment, count, known.holders(view), pace)
+                .thenCompose(whole -> spares.add(segment, count, spare.get()))
+                .thenApply(added -> "node " + spare.get().node());
+    }
+
     private CompletionStage<Void> remove(StoredSegment segment) {
         var here = new Replica(self.nodeId(), self.storeId());
-        return metadata.propose(new ChangeReplica(segment.id(), segment.topic().id(), here, false))
+        return metadata.propose(ReplicaRepair.change(segment, here, false))
                 .thenCompose(
                         outcome ->
                                 outcome.isApplied()

@@ -1,24 +1,17 @@
 package io.walrus.node.replica;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.MetadataCommand.ChangeReplica;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Replica;
-import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.StoredSegment;
-import io.walrus.node.task.Stalls;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 
 /**
  * Copies to others what they have too little of, before this node leaves its cluster: many small
@@ -31,22 +24,13 @@ final class Decommission {
 
     private final LeaseHolder self;
     private final MetadataService metadata;
-    private final ReplicaLinks links;
-    private final Stalls stalls;
-    private final Supplier<Set<Integer>> liveNodes;
+    private final SpareCopies spares;
     private CompletableFuture<Void> running;
 
-    Decommission(
-            LeaseHolder self,
-            MetadataService metadata,
-            ReplicaLinks links,
-            Supplier<Set<Integer>> liveNodes,
-            Stalls stalls) {
-        this.stalls = stalls;
+    Decommission(LeaseHolder self, MetadataService metadata, SpareCopies spares) {
         this.self = self;
         this.metadata = metadata;
-        this.links = links;
-        this.liveNodes = liveNodes;
+        this.spares = spares;
     }
 
     /**
@@ -96,49 +80,22 @@ final class Decommission {
         return others < Math.min(OTHERS, possible);
     }
 
+    /** If the segment is compacted or removed in the meantime, the next round sees what is left. */
     private CompletionStage<Void> copy(
             ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment) {
-        List<Integer> staying =
-                segment.holders(view).stream().filter(node -> node != self.nodeId()).toList();
-        List<Integer> others =
-                liveNodes.get().stream()
-                        .filter(node -> node != self.nodeId() && !staying.contains(node))
-                        .toList();
-        Optional<NodeMetadata> target =
-                ReplicaPlacement.best(view, staying, others).stream()
-                        .flatMap(node -> view.node(node).stream())
-                        .findFirst();
+        Optional<Replica> target = spares.choose(view, segment);
         if (target.isEmpty()) {
             return CompletableFuture.failedStage(
                     new IllegalStateException(
                             "no other live node can take segment %d of %s"
                                     .formatted(segment.number(), topic.name())));
         }
-        var replica = new Replica(target.get().id(), target.get().storeId());
         StoredSegment stored = StoredSegment.of(topic, segment.number());
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        Stalls.Work work = stored.track(stalls, Stalls.Kind.COPY, () -> !ended.isDone());
-        var targets = new SealQuorum.Targets(List.of(replica), List::of, 1);
-        return SealQuorum.of(
-                        links,
-                        stored,
-                        segment.state(),
-                        segment.count().getAsLong(),
-                        self.nodeId(),
-                        targets,
-                        work)
-                .whenComplete((copied, failure) -> ended.complete(null))
-                .thenCompose(
-                        copied ->
-                                metadata.propose(
-                                        new ChangeReplica(stored.id(), topic.id(), replica, true)))
-                .thenAccept(
-                        outcome -> {
-                            if (!outcome.isApplied()) {
-                                throw new IllegalStateException(
-                                        "%s was copied, but the cluster has not recorded the new replica: %s"
-                                                .formatted(stored, outcome));
-                            }
-                        });
+        return spares.add(stored, segment.count().getAsLong(), target.get())
+                .exceptionallyCompose(
+                        failure ->
+                                stored.knownIn(metadata.view()).isEmpty()
+                                        ? CompletableFuture.completedStage(null)
+                                        : CompletableFuture.failedStage(failure));
     }
 }

@@ -10,10 +10,12 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.Map;
@@ -188,9 +190,25 @@ final class ReplicaLinks {
         }
     }
 
-    /** What the metadata on this node says about a segment; empty once it is deleted or removed. */
+    /**
+     * What the metadata on this node says about a segment; empty once it is removed or replaced.
+     */
     Optional<SegmentMetadata> known(StoredSegment segment) {
         return segment.knownIn(metadata.view());
+    }
+
+    /** See {@link RemovedSegments#isObsolete}. */
+    boolean isObsolete(StoredSegment segment) {
+        return RemovedSegments.isObsolete(segment, metadata.view());
+    }
+
+    /** The request that makes a node copy this generation of a segment from the source. */
+    static Command.OnTopic copyRequest(StoredSegment segment, long count, int source) {
+        String topic = segment.topic().name();
+        return segment.generation() == 0
+                ? new Command.Copy(topic, segment.number(), count, source)
+                : new GenerationCommand.Copy(
+                        topic, segment.number(), segment.generation(), count, source);
     }
 
     int self() {

@@ -13,6 +13,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Retry;
@@ -37,7 +38,7 @@ import java.util.function.Supplier;
  * Copies sealed segments that have too few replicas to this node, and deletes the copies of which
  * other nodes have enough. Many small segments are copied at once, and a {@link Throttle} keeps
  * clients from noticing large ones. An interrupted copy resumes where it was. A lost segment is
- * restored if this node finds all of it in its log.
+ * restored if this node finds all of its current generation in its log.
  *
  * <p>Thread-safe; nothing blocks. The lock guards the queues and their counters.
  *
@@ -179,23 +180,17 @@ final class ReplicaRepair {
             StoredSegment segment,
             long count,
             int from,
-            SegmentCopier.Pace pace,
+            PieceReader.Pace pace,
             Supplier<CompletionStage<Boolean>> isStillWanted) {
         if (!beginMove(segment)) {
             return CompletableFuture.completedStage(false);
         }
-        var add =
-                new ChangeReplica(
-                        segment.id(),
-                        segment.topic().id(),
-                        new Replica(self.nodeId(), self.storeId()),
-                        true);
         return copier.copy(segment, count, from, pace, true)
                 .thenCompose(copied -> isStillWanted.get())
                 .thenCompose(
                         isWanted ->
                                 isWanted
-                                        ? metadata.propose(add)
+                                        ? metadata.propose(change(segment, here(), true))
                                                 .thenApply(outcome -> isAdded(segment, outcome))
                                         : CompletableFuture.completedStage(false))
                 .whenComplete(
@@ -222,7 +217,7 @@ final class ReplicaRepair {
 
     private void endMove(StoredSegment segment) {
         ClusterMetadata view = metadata.view();
-        if (segment.isRemovedIn(view) || segment.topic().isDeletedIn(view)) {
+        if (RemovedSegments.isObsolete(segment, view) || segment.topic().isDeletedIn(view)) {
             dropIfHeld(segment);
         } else {
             surplus.add(segment);
@@ -346,7 +341,7 @@ final class ReplicaRepair {
         if (hasFailed) {
             surplus.add(segment);
             work.failed(Refusals.ofProposal(outcome, failure).message());
-        } else if (segment.isRemovedIn(view) || segment.topic().isDeletedIn(view)) {
+        } else if (RemovedSegments.isObsolete(segment, view) || segment.topic().isDeletedIn(view)) {
             dropIfHeld(segment);
         }
         release(task, hasFailed);
@@ -467,23 +462,35 @@ final class ReplicaRepair {
         }
     }
 
-    private CompletionStage<Outcome> copy(Task task, SegmentCopier.Pace pace) {
+    private CompletionStage<Outcome> copy(Task task, PieceReader.Pace pace) {
         StoredSegment segment = task.segment();
-        var here = new Replica(self.nodeId(), self.storeId());
         if (task.from() == self.nodeId()) {
             return copier.checkHere(segment, task.count(), pace)
-                    .thenCompose(whole -> store.replicas().seal(segment, task.count()))
+                    .thenCompose(
+                            whole ->
+                                    segment.generation() == 0
+                                            ? store.replicas().seal(segment, task.count())
+                                            : CompletableFuture.completedStage(null))
                     .thenCompose(
                             durable ->
                                     metadata.propose(
                                             new MetadataCommand.RestoreSegment(
-                                                    segment.id(), segment.topic().id(), here)));
+                                                    segment.id(),
+                                                    segment.topic().id(),
+                                                    here(),
+                                                    segment.generation())));
         }
         return copier.copy(segment, task.count(), task.from(), pace, true)
-                .thenCompose(
-                        copied ->
-                                metadata.propose(
-                                        new ChangeReplica(
-                                                segment.id(), segment.topic().id(), here, true)));
+                .thenCompose(copied -> metadata.propose(change(segment, here(), true)));
+    }
+
+    /** The command that adds or removes a replica, unless the segment has a new generation. */
+    static ChangeReplica change(StoredSegment segment, Replica replica, boolean holds) {
+        return new ChangeReplica(
+                segment.id(), segment.topic().id(), replica, holds, segment.generation());
+    }
+
+    private Replica here() {
+        return new Replica(self.nodeId(), self.storeId());
     }
 }

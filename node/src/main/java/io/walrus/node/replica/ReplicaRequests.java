@@ -11,6 +11,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
@@ -18,6 +19,7 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -73,7 +75,8 @@ public final class ReplicaRequests {
                 new StoredTopic(request.topic(), pinned.topicId()).knownIn(metadata.view());
         if (topic.isEmpty()) {
             answer.accept(Reply.Err.unknownTopic(request.topic()));
-
+        } else if (request instanceof GenerationCommand command) {
+            generation(topic.get(), command, answer);
         } else if (request instanceof Command.Copy copy) {
             copy(topic.get(), copy, answer);
         } else if (request instanceof Command.Raw raw) {
@@ -209,19 +212,40 @@ public final class ReplicaRequests {
                                 known.state() == SegmentState.OPEN
                                         ? known.leaderNode() == request.node()
                                         : known.count().orElse(request.count()) == request.count(),
-                        held -> copy(held, request),
+                        held -> copy(held, request.count(), request.node()),
                         catchUps::next));
     }
 
-    private CompletionStage<Reply> copy(StoredSegment held, Command.Copy request) {
+    /** Answers COPYGEN and BLOCKS, also for a generation that is not published yet. */
+    public void generation(TopicMetadata topic, GenerationCommand request, Consumer<Reply> answer) {
+        StoredSegment held =
+                StoredTopic.of(topic)
+                        .segment(request.segment())
+                        .withGeneration(request.generation());
+        Supplier<Boolean> isKnown =
+                () -> known(held).isPresent() || RemovedSegments.isPending(held, metadata.view());
+        answer(
+                answer,
+                ifKnown(
+                        held,
+                        isKnown,
+                        one ->
+                                request instanceof GenerationCommand.Copy copy
+                                        ? copy(one, copy.count(), copy.node())
+                                        : blocks(one, (GenerationCommand.Blocks) request),
+                        catchUps::next));
+    }
+
+    private CompletionStage<Reply> copy(StoredSegment held, long count, int from) {
         boolean isNew = isNoReplica(held);
-        if (isNew) {
+        // The sender may already have seen this generation published without this node.
+        if (isNew || known(held).isEmpty()) {
             copier.want(held);
         }
         var reply = new CompletableFuture<Reply>();
         answer(
                 reply::complete,
-                copier.copy(held, request.count(), request.node(), SegmentCopier.Pace.FULL, isNew)
+                copier.copy(held, count, from, PieceReader.Pace.FULL, isNew)
                         .thenApply(copied -> Reply.ok()));
         Runnable cancel =
                 scheduler.scheduleTimeout(COPY_MILLIS, () -> reply.complete(copying(held)));
@@ -240,23 +264,43 @@ public final class ReplicaRequests {
         return Refusals.copying(self.nodeId(), held, copier.copied(held)).reply();
     }
 
+    private CompletionStage<Reply> blocks(StoredSegment held, GenerationCommand.Blocks request) {
+        return store.packed()
+                .blocks(
+                        held,
+                        request.block(),
+                        PieceReader.PIECE_BYTES,
+                        request.codec() == GenerationCommand.Blocks.ZSTD)
+                .thenApply(
+                        blocks -> {
+                            long total = store.packed().blockCount(held);
+                            int count = Math.min(blocks.size(), Command.BATCH_ENTRIES_MAX);
+                            if (count == 0 || total < request.block() + count) {
+                                throw Reason.CHANGED.refusal(
+                                        "expected block %d of %s, found %d blocks"
+                                                .formatted(request.block(), held, total));
+                            }
+                            return new Reply.Batch(held.number(), total, blocks.subList(0, count));
+                        });
+    }
+
+    /** RAW is for generation 0, and a node that asks for it after compaction has to catch up. */
     public void raw(TopicMetadata topic, Command.Raw request, Consumer<Reply> answer) {
-        StoredSegment held = StoredSegment.of(topic, request.segment());
-        answer(answer, raw(held, request.offset(), request.maxBytes()));
+        StoredSegment held = StoredTopic.of(topic).segment(request.segment());
+        boolean isReplaced =
+                !topic.isRemoved(held.number())
+                        && RemovedSegments.isObsolete(held, metadata.view());
+        answer(
+                answer,
+                isReplaced
+                        ? CompletableFuture.failedStage(
+                                Reason.CHANGED.refusal(held + " was compacted"))
+                        : raw(held, request.offset(), request.maxBytes()));
     }
 
     /** Returns {@link ReplicaStore#raw} as the reply to RAW and DUMP. */
     public CompletionStage<Reply> raw(StoredSegment held, long offset, int bytesMax) {
-        return store.replicas()
-                .raw(held, offset, bytesMax)
-                .thenApply(
-                        entries ->
-                                entries.isEmpty()
-                                        ? Reply.empty()
-                                        : new Reply.Batch(
-                                                held.number(),
-                                                entries.get(entries.size() - 1).offset() + 1,
-                                                entries.stream().map(TimedEntry::write).toList()));
+        return TimedEntry.read(store.replicas(), held, offset, bytesMax);
     }
 
     /** Answers PRODS from this node's copy of a sealed segment. */
@@ -297,15 +341,23 @@ public final class ReplicaRequests {
         return ifSegment(topic, number, isFine, work, metadata::catchUp);
     }
 
-    /** Catches up before it refuses, because the sender may have newer metadata. */
+    /** A request that names no generation is about generation 0. */
     private <T> CompletionStage<T> ifSegment(
             TopicMetadata topic,
             int number,
             Predicate<SegmentMetadata> isFine,
             Function<StoredSegment, CompletionStage<T>> work,
             Supplier<CompletionStage<Boolean>> catchUp) {
-        StoredSegment held = StoredSegment.of(topic, number);
-        Supplier<Boolean> isKnown = () -> known(held).filter(isFine).isPresent();
+        StoredSegment held = StoredTopic.of(topic).segment(number);
+        return ifKnown(held, () -> known(held).filter(isFine).isPresent(), work, catchUp);
+    }
+
+    /** Catches up before it refuses, because the sender may have newer metadata. */
+    private <T> CompletionStage<T> ifKnown(
+            StoredSegment held,
+            Supplier<Boolean> isKnown,
+            Function<StoredSegment, CompletionStage<T>> work,
+            Supplier<CompletionStage<Boolean>> catchUp) {
         if (isKnown.get()) {
             return work.apply(held);
         }
@@ -314,17 +366,18 @@ public final class ReplicaRequests {
                         isUpToDate ->
                                 isKnown.get()
                                         ? work.apply(held)
-                                        : CompletableFuture.failedStage(
-                                                Reason.STALE_VIEW.refusal(
-                                                        "the request does not match %s, which is %s"
-                                                                .formatted(
-                                                                        held,
-                                                                        known(held)
-                                                                                .map(
-                                                                                        ReplicaRequests
-                                                                                                ::describe)
-                                                                                .orElse(
-                                                                                        "unknown on this node")))));
+                                        : CompletableFuture.failedStage(mismatch(held)));
+    }
+
+    private RefusedException mismatch(StoredSegment held) {
+        String absence =
+                RemovedSegments.isObsolete(held, metadata.view())
+                        ? "removed or replaced"
+                        : "unknown on this node";
+        return Reason.STALE_VIEW.refusal(
+                "the request does not match %s, which is %s"
+                        .formatted(
+                                held, known(held).map(ReplicaRequests::describe).orElse(absence)));
     }
 
     private static String describe(SegmentMetadata known) {

@@ -92,8 +92,9 @@ public final class Replication implements Replicas {
         this.repair =
                 new ReplicaRepair(self, metadata, store, copier, liveNodes, scheduler, stalls);
         this.recoveries = new Recoveries(metadata, links, store, liveNodes, stalls);
-        this.damaged = new DamagedReplicas(self, metadata, store, copier, stalls);
-        this.decommission = new Decommission(self, metadata, links, liveNodes, stalls);
+        var spares = new SpareCopies(metadata, links, liveNodes, stalls);
+        this.damaged = new DamagedReplicas(self, metadata, store, copier, spares, stalls);
+        this.decommission = new Decommission(self, metadata, spares);
         links.answerHere(requests::answer);
         links.fenceHere(requests::fenceOwn);
     }
@@ -122,6 +123,19 @@ public final class Replication implements Replicas {
     /** Moves the recovery of a topic to the front of the queue, because a client waits for it. */
     public void hurry(String topic) {
         recoveries.hurry(topic);
+    }
+
+    /**
+     * Copies a generation that this node has finished to the nodes that will hold it; see {@link
+     * GenerationQuorum}. It fails with a {@link RefusedException} if no majority of the topic's
+     * replicas can store it, or if its pass has ended.
+     *
+     * @param count the number of offsets that it covers
+     * @return the replicas to publish, which may not include this node
+     */
+    public CompletionStage<List<Replica>> replicate(StoredSegment output, long count) {
+        var here = new Replica(self.nodeId(), self.storeId());
+        return new GenerationQuorum(metadata, links, liveNodes, here, output, count).begin();
     }
 
     /** Copies to others what they need before this node may leave; goes on where it was. */

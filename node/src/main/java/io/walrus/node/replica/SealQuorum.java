@@ -51,7 +51,8 @@ final class SealQuorum {
 
     private final ReplicaLinks links;
     private final StoredSegment segment;
-    private final Command.Copy request;
+    private final long count;
+    private final Command.OnTopic request;
     private final Targets targets;
     private final Stalls.Work work;
     private final SegmentState state;
@@ -64,12 +65,14 @@ final class SealQuorum {
             ReplicaLinks links,
             StoredSegment segment,
             SegmentState state,
-            Command.Copy request,
+            long count,
+            int source,
             Targets targets,
             Stalls.Work work) {
         this.links = links;
         this.segment = segment;
-        this.request = request;
+        this.count = count;
+        this.request = ReplicaLinks.copyRequest(segment, count, source);
         this.targets = targets;
         this.work = work;
         this.state = state;
@@ -90,8 +93,7 @@ final class SealQuorum {
             int source,
             Targets targets,
             Stalls.Work work) {
-        var request = new Command.Copy(segment.topic().name(), segment.number(), count, source);
-        var quorum = new SealQuorum(links, segment, state, request, targets, work);
+        var quorum = new SealQuorum(links, segment, state, count, source, targets, work);
         targets.first().forEach(quorum::ask);
         Runnable noSpares = links.scheduler().scheduleTimeout(SPARES_AFTER_MILLIS, quorum::watch);
         Runnable noLimit =
@@ -161,14 +163,14 @@ final class SealQuorum {
     }
 
     private void add(Replica target) {
-        int count;
+        int have;
         synchronized (this) {
             sealed.add(target);
-            count = sealed.size();
+            have = sealed.size();
         }
-        if (count >= Math.max(targets.needed(), targets.first().size())) {
+        if (have >= Math.max(targets.needed(), targets.first().size())) {
             finish();
-        } else if (count == targets.needed()) {
+        } else if (have == targets.needed()) {
             if (awaitsOnlySilentNodes()) {
                 finish();
             } else {
@@ -207,7 +209,7 @@ final class SealQuorum {
                         "expected %d replicas with all %d entries of %s, found %d; %s"
                                 .formatted(
                                         targets.needed(),
-                                        request.count(),
+                                        count,
                                         segment,
                                         have.size(),
                                         String.join("; ", lastAnswers.values()))));

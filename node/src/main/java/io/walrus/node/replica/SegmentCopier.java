@@ -2,19 +2,16 @@ package io.walrus.node.replica;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
+import io.walrus.node.replica.PieceReader.Pace;
+import io.walrus.node.replica.PieceReader.Piece;
 import io.walrus.node.segment.Reason;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.ReplicaStore;
 import io.walrus.node.storage.SegmentCopy;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
-import io.walrus.wal.Entry;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,18 +20,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Copies segments that take no more entries from other nodes to this one, and seals them. A segment
- * has one writer, so any replica that can read an entry has the right bytes, and a copy may take
- * them from several. Any thread; nothing blocks.
+ * Copies segments that take no more entries from other nodes to this one, and seals them.
+ * Generation 0 arrives as entries, and an interrupted copy resumes. A compacted generation arrives
+ * as blocks, and an interrupted copy is deleted. Any thread; nothing blocks.
  */
 final class SegmentCopier {
 
-    private static final int READ_BYTES = 1 << 20;
     private static final long REPAIR_BYTES_PER_SECOND = 40 << 20;
 
     /** The total {@link #weightOf weight} of the background copies that may run at once. */
@@ -46,21 +41,12 @@ final class SegmentCopier {
     /** Longer than a node that has a copy made tries to have the cluster agree to it. */
     private static final long AGREED_MILLIS_MAX = 60_000;
 
-    /**
-     * How fast to copy.
-     *
-     * @param throttle the limit that the copy shares, if any
-     * @param progressed called after each read; it may throw to abandon the copy
-     */
-    record Pace(Optional<Throttle> throttle, Runnable progressed) {
-        static final Pace FULL = new Pace(Optional.empty(), () -> {});
-    }
-
     /** One copy, which several may wait for, and how many entries are here. */
     private record Copying(long count, AtomicLong here, CompletableFuture<Void> done) {}
 
     private final SegmentStore store;
     private final ReplicaLinks links;
+    private final PieceReader pieces;
     private final Throttle throttle;
     private final Map<StoredSegment, Copying> running = new ConcurrentHashMap<>();
     private final Set<StoredSegment> removed = ConcurrentHashMap.newKeySet();
@@ -71,7 +57,13 @@ final class SegmentCopier {
     SegmentCopier(SegmentStore store, ReplicaLinks links) {
         this.store = store;
         this.links = links;
+        this.pieces = new PieceReader(store, links);
         this.throttle = new Throttle(links.scheduler(), REPAIR_BYTES_PER_SECOND);
+    }
+
+    /** Reads and checks the replicas of segments. */
+    PieceReader pieces() {
+        return pieces;
     }
 
     /** The pace that all repairs on this node share. */
@@ -84,11 +76,7 @@ final class SegmentCopier {
      * large ones run at once. A segment without a recorded size counts as large.
      */
     static long weightOf(SegmentMetadata segment) {
-        return Math.max(SMALL_WEIGHT, Math.min(LARGE_WEIGHT, bytesOf(segment)));
-    }
-
-    private static long bytesOf(SegmentMetadata segment) {
-        return segment.size().map(SegmentSize::bytes).orElse(Long.MAX_VALUE);
+        return Math.max(SMALL_WEIGHT, Math.min(LARGE_WEIGHT, PieceReader.bytesOf(segment)));
     }
 
     /**
@@ -114,15 +102,11 @@ final class SegmentCopier {
                     : CompletableFuture.failedStage(
                             notNow(segment + " is being copied up to " + first.count()));
         }
-        store.writers()
-                .fence(segment)
-                .thenCompose(
-                        has ->
-                                mayReplace
-                                        ? keepIfWhole(segment, has, count, pace)
-                                        : keep(segment, has, count, from))
-                .thenCompose(has -> copyFrom(segment, has, count, sources(segment, from), pace))
-                .thenCompose(has -> store.replicas().seal(segment, count))
+        CompletionStage<Void> copied =
+                segment.generation() == 0
+                        ? copyEntries(segment, mine, from, pace, mayReplace)
+                        : copyBlocks(segment, mine, from, pace, mayReplace);
+        copied.exceptionallyCompose(failure -> cleanUp(segment, failure))
                 .whenComplete(
                         (done, failure) -> {
                             running.remove(segment);
@@ -183,6 +167,55 @@ final class SegmentCopier {
         return copy == null ? 0 : copy.here().get();
     }
 
+    private CompletionStage<Void> copyEntries(
+            StoredSegment segment, Copying copy, int from, Pace pace, boolean mayReplace) {
+        long count = copy.count();
+        return store.writers()
+                .fence(segment)
+                .thenCompose(
+                        has ->
+                                mayReplace
+                                        ? keepIfWhole(segment, has, count, pace)
+                                        : keep(segment, has, count, from))
+                .thenCompose(has -> fetch(segment, copy, has, from, pace))
+                .thenCompose(fetched -> store.replicas().seal(segment, count));
+    }
+
+    /** A sealed generation was verified when it was sealed, but may have been damaged since. */
+    private CompletionStage<Void> copyBlocks(
+            StoredSegment segment, Copying copy, int from, Pace pace, boolean mayReplace) {
+        ReplicaStore here = store.replicas();
+        CompletionStage<Long> kept;
+        if (!here.isSealed(segment)) {
+            kept = here.drop(segment).thenApply(dropped -> 0L);
+        } else if (mayReplace) {
+            kept = keepIfWhole(segment, copy.count(), copy.count(), pace);
+        } else {
+            return here.isDamaged(segment)
+                    ? CompletableFuture.failedStage(damaged(segment))
+                    : CompletableFuture.completedStage(null);
+        }
+        return kept.thenCompose(
+                has ->
+                        has > 0
+                                ? CompletableFuture.completedStage(null)
+                                : fetch(segment, copy, 0, from, pace)
+                                        .thenCompose(
+                                                fetched -> store.packed().finishCopy(segment)));
+    }
+
+    /** A piece that was in flight may have created the stream again after its deletion. */
+    private CompletionStage<Void> cleanUp(StoredSegment segment, Throwable failure) {
+        boolean isUseless =
+                links.isObsolete(segment)
+                        || (segment.generation() > 0 && !store.replicas().isSealed(segment));
+        return isUseless
+                ? store.replicas()
+                        .drop(segment)
+                        .thenCompose(dropped -> CompletableFuture.failedStage(failure))
+                : CompletableFuture.failedStage(failure);
+    }
+
     /**
      * Reads what an earlier attempt or an older run has left, and deletes it unless it can be used.
      */
@@ -220,13 +253,11 @@ final class SegmentCopier {
      * if the segment is open, because its leader takes the count from its own log.
      */
     private CompletionStage<Void> clearDamaged(StoredSegment segment, long count, int from) {
-        var damaged =
-                new RefusedException(
-                        ErrorCode.DAMAGED, "this node's copy of " + segment + " is damaged");
+        RefusedException damaged = damaged(segment);
         if (links.known(segment).filter(known -> known.state() != SegmentState.OPEN).isEmpty()) {
             return CompletableFuture.failedStage(damaged);
         }
-        return findWhole(segment, count, sources(segment, from), () -> {})
+        return pieces.findWhole(segment, count, sources(segment, from), repairPace(() -> {}))
                 .exceptionallyCompose(failure -> CompletableFuture.failedStage(damaged))
                 .thenCompose(whole -> store.replicas().clear(segment));
     }
@@ -244,163 +275,38 @@ final class SegmentCopier {
                 .toList();
     }
 
-    private CompletionStage<Long> copyFrom(
-            StoredSegment segment, long has, long count, List<Integer> sources, Pace pace) {
-        Copying mine = running.get(segment);
-        if (mine != null) {
-            mine.here().set(has);
-        }
-        if (has >= count) {
-            return CompletableFuture.completedStage(has);
-        }
-        return firstOf(sources, node -> entries(segment, has, node))
-                .thenCompose(
-                        found ->
-                                append(segment, has, count, found.result().entries())
-                                        .thenCompose(
-                                                next ->
-                                                        paused(
-                                                                next,
-                                                                bytesIn(found.result().entries()),
-                                                                pace))
-                                        .thenCompose(
-                                                next ->
-                                                        copyFrom(
-                                                                segment,
-                                                                next,
-                                                                count,
-                                                                found.firstAmong(sources),
-                                                                pace)));
-    }
-
-    /** Completes with the first of those nodes that has read all entries of a segment. */
-    CompletionStage<Integer> findWhole(
-            StoredSegment segment, long count, List<Integer> nodes, Runnable progressed) {
-        return findWhole(segment, count, nodes, repairPace(progressed));
-    }
-
-    CompletionStage<Integer> findWhole(
-            StoredSegment segment, long count, List<Integer> nodes, Pace pace) {
-        return firstOf(nodes, node -> check(segment, 0, count, node, pace)).thenApply(Found::node);
-    }
-
-    /** Completes when each of those nodes has read the last entry of a segment. */
-    CompletionStage<Void> checkEnds(StoredSegment segment, long count, List<Integer> nodes) {
-        return CompletableFuture.allOf(
-                nodes.stream()
-                        .map(
-                                node ->
-                                        check(segment, count - 1, count, node, Pace.FULL)
-                                                .toCompletableFuture())
-                        .toArray(CompletableFuture[]::new));
-    }
-
     /** Completes when this node has read that many entries of its own copy. */
     CompletionStage<Void> checkHere(StoredSegment segment, long count, Pace pace) {
-        return check(segment, 0, count, links.self(), pace);
+        return pieces.check(segment, count, List.of(links.self()), pace);
     }
 
-    private CompletionStage<Void> check(
-            StoredSegment segment, long offset, long count, int node, Pace pace) {
-        if (offset >= count) {
-            return CompletableFuture.completedStage(null);
-        }
-        CompletionStage<Piece> read =
-                node == links.self()
-                        ? store.replicas()
-                                .raw(segment, offset, READ_BYTES)
-                                .thenApply(entries -> Piece.of(offset, entries))
-                        : entries(segment, offset, node)
+    private CompletionStage<Void> fetch(
+            StoredSegment segment, Copying copy, long has, int from, Pace pace) {
+        copy.here().set(has);
+        return pieces.read(
+                segment,
+                has,
+                copy.count(),
+                sources(segment, from),
+                pace,
+                piece ->
+                        append(segment, piece)
                                 .thenApply(
-                                        batch ->
-                                                new Piece(
-                                                        batch.nextOffset(),
-                                                        bytesIn(batch.entries())));
-        return read.thenCompose(
-                        piece ->
-                                piece.next() == offset
-                                        ? CompletableFuture.failedStage(
-                                                lacks(segment, offset, node))
-                                        : paused(piece.next(), piece.bytes(), pace))
-                .thenCompose(next -> check(segment, next, count, node, pace));
+                                        next -> {
+                                            // Blocks count for their share of the offsets.
+                                            double share = (double) next / piece.total();
+                                            copy.here().set(Math.round(share * copy.count()));
+                                            return next;
+                                        }));
     }
 
-    /** Where one read ended, and its size. */
-    private record Piece(long next, long bytes) {
-
-        static Piece of(long offset, List<Entry> entries) {
-            return new Piece(
-                    entries.isEmpty() ? offset : entries.get(entries.size() - 1).offset() + 1,
-                    entries.stream().mapToLong(entry -> entry.payload().remaining()).sum());
+    private CompletionStage<Long> append(StoredSegment segment, Piece piece) {
+        if (links.isObsolete(segment)) {
+            throw Reason.CHANGED.refusal(segment + " was removed or replaced during its copy");
         }
-    }
-
-    private static long bytesIn(List<Buffer> entries) {
-        return entries.stream().mapToLong(Buffer::length).sum();
-    }
-
-    private record Found<T>(int node, T result) {
-        /** The nodes before it have failed, and may take a time-out to fail again. */
-        List<Integer> firstAmong(List<Integer> nodes) {
-            return Stream.concat(Stream.of(node), nodes.stream()).distinct().toList();
-        }
-    }
-
-    /**
-     * Tries the nodes in turn. If all fail, a report of damage takes precedence over other causes.
-     */
-    private static <T> CompletionStage<Found<T>> firstOf(
-            List<Integer> nodes, IntFunction<CompletionStage<T>> ask) {
-        if (nodes.isEmpty()) {
-            return CompletableFuture.failedStage(notNow("no other node has the segment"));
-        }
-        int node = nodes.get(0);
-        return ask.apply(node)
-                .thenApply(result -> new Found<>(node, result))
-                .exceptionallyCompose(
-                        first ->
-                                firstOf(nodes.subList(1, nodes.size()), ask)
-                                        .exceptionallyCompose(
-                                                later ->
-                                                        CompletableFuture.failedStage(
-                                                                Refusals.of(later).code()
-                                                                                == ErrorCode.DAMAGED
-                                                                        ? later
-                                                                        : first)));
-    }
-
-    private CompletionStage<Reply.Batch> entries(StoredSegment segment, long offset, int from) {
-        boolean isSmall =
-                links.known(segment)
-                        .filter(known -> bytesOf(known) <= BulkSender.READ_BYTES_MAX)
-                        .isPresent();
-        int bytesMax = isSmall ? BulkSender.READ_BYTES_MAX : READ_BYTES;
-        return links.ask(
-                        from,
-                        segment,
-                        new Command.Raw(segment.topic().name(), segment.number(), offset, bytesMax))
-                .thenApply(
-                        reply -> {
-                            if (reply instanceof Reply.Batch batch && !batch.entries().isEmpty()) {
-                                return batch;
-                            }
-                            throw lacks(segment, offset, from);
-                        });
-    }
-
-    private static RefusedException lacks(StoredSegment segment, long offset, int node) {
-        return notNow("node %d does not have entry %d of %s".formatted(node, offset, segment));
-    }
-
-    private static RefusedException notNow(String why) {
-        return Reason.PEER_UNAVAILABLE.refusal(why);
-    }
-
-    private CompletionStage<Long> paused(long next, long bytes, Pace pace) {
-        pace.progressed().run();
-        return pace.throttle()
-                .map(limit -> limit.after(bytes).thenApply(over -> next))
-                .orElseGet(() -> CompletableFuture.completedStage(next));
+        return segment.generation() == 0
+                ? append(segment, piece.first(), piece.total(), piece.parts())
+                : store.packed().appendBlocks(segment, piece.first(), piece.parts());
     }
 
     private CompletionStage<Long> append(
@@ -416,5 +322,14 @@ final class SegmentCopier {
             offset += run.entries().size();
         }
         return last;
+    }
+
+    private static RefusedException damaged(StoredSegment segment) {
+        return new RefusedException(
+                ErrorCode.DAMAGED, "this node's copy of " + segment + " is damaged");
+    }
+
+    private static RefusedException notNow(String why) {
+        return Reason.PEER_UNAVAILABLE.refusal(why);
     }
 }

@@ -1,6 +1,7 @@
 package io.walrus.node.replica;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
@@ -11,6 +12,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
@@ -43,10 +45,20 @@ import org.jspecify.annotations.Nullable;
  * one. If it is interrupted in between, the segment has an extra replica, which is removed like any
  * other. The node that has lost a replica deletes its files itself ({@link ReplicaRepair}).
  *
+ * <p>Compaction leaves a segment on its nodes, but merges the following ones into it, so those are
+ * not worth moving. It may also replace a segment faster than a throttled copy can finish. Such a
+ * move starts again at full speed, and waits for the throttle afterwards.
+ *
  * <p>One batch runs at a time. It starts on a storage worker, because it may visit every topic.
  */
 final class SegmentMoves {
     private static final int BATCH_MAX = 256;
+
+    /** How often a move starts again because compaction has replaced its segment. */
+    private static final int RESTARTS_MAX = 3;
+
+    /** How long a segment of a compacted topic is expected to wait for the cleaner. */
+    private static final long DIRTY_MILLIS = 600_000;
 
     /** A sealed segment in the view by which it was chosen, and the replica that it will lose. */
     private record Choice(TopicMetadata topic, SegmentMetadata segment, int loser) {
@@ -62,7 +74,7 @@ final class SegmentMoves {
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
-    private final SegmentCopier copier;
+    private final PieceReader pieces;
     private final ReplicaRepair repair;
     private final Supplier<Set<Integer>> liveNodes;
     private final Supplier<SegmentBalance> currentBalance;
@@ -91,7 +103,7 @@ final class SegmentMoves {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
-        this.copier = replication.copier();
+        this.pieces = replication.copier().pieces();
         this.repair = replication.repair();
         this.liveNodes = liveNodes;
         this.currentBalance = currentBalance;
@@ -165,14 +177,14 @@ final class SegmentMoves {
     private CompletionStage<Boolean> dropExtra(Choice choice, List<Integer> kept) {
         List<Integer> nearestFirst =
                 kept.stream().sorted(Comparator.comparing(node -> node != self.nodeId())).toList();
-        return copier.checkEnds(choice.stored(), choice.count(), kept)
+        return pieces.checkEnds(choice.stored(), choice.count(), kept)
                 .thenCompose(
                         complete ->
-                                copier.findWhole(
+                                pieces.findWhole(
                                         choice.stored(),
                                         choice.count(),
                                         nearestFirst,
-                                        pace(choice)))
+                                        pace(choice, true)))
                 .thenCompose(
                         whole ->
                                 drop(
@@ -195,7 +207,7 @@ final class SegmentMoves {
                                 topic.segments().stream()
                                         .anyMatch(
                                                 segment ->
-                                                        balance.sourceOf(topic, segment)
+                                                        sourceOf(balance, topic, segment)
                                                                 .isPresent()));
     }
 
@@ -216,7 +228,7 @@ final class SegmentMoves {
         }
         batchBytes =
                 batch.stream().mapToLong(choice -> ClusterLoad.bytesOf(choice.segment())).sum();
-        return runAll(batch, this::move);
+        return runAll(batch, choice -> move(choice, 0));
     }
 
     /** The search continues after the topic in which the last one ended. */
@@ -235,7 +247,7 @@ final class SegmentMoves {
                 (topic, segment) -> {
                     Optional<Integer> source =
                             isCandidate.test(topic, segment)
-                                    ? balance.sourceOf(topic, segment)
+                                    ? sourceOf(balance, topic, segment)
                                     : Optional.empty();
                     source.ifPresent(
                             node -> {
@@ -247,7 +259,66 @@ final class SegmentMoves {
                 });
     }
 
-    private CompletionStage<Boolean> move(Choice choice) {
+    private Optional<Integer> sourceOf(
+            SegmentBalance balance, TopicMetadata topic, SegmentMetadata segment) {
+        return balance.sourceOf(topic, segment).filter(source -> !awaitsCleaner(topic, segment));
+    }
+
+    private boolean awaitsCleaner(TopicMetadata topic, SegmentMetadata segment) {
+        long cleanedOffset = topic.compaction().map(CompactionState::cleanedOffset).orElse(0L);
+        return TopicSettings.isCompactionEnabled(topic.settings())
+                && segment.generation() == 0
+                && segment.endOffset().orElse(Long.MAX_VALUE) > cleanedOffset
+                && segment.size()
+                        .filter(
+                                size ->
+                                        store.clock().wallMillis() - size.newestMillis()
+                                                < DIRTY_MILLIS)
+                        .isPresent();
+    }
+
+    private CompletionStage<Boolean> move(Choice choice, int restarts) {
+        CompletionStage<Boolean> moved = move(choice, pace(choice, restarts == 0));
+        return moved.exceptionally(failure -> false)
+                .thenCompose(
+                        isMoved ->
+                                isMoved || restarts == RESTARTS_MAX
+                                        ? moved
+                                        : store.onWorker(() -> successorOf(choice))
+                                                .thenCompose(
+                                                        next ->
+                                                                next.isEmpty()
+                                                                        ? moved
+                                                                        : restart(
+                                                                                next.get(),
+                                                                                restarts + 1)));
+    }
+
+    private CompletionStage<Boolean> restart(Choice choice, int restarts) {
+        return move(choice, restarts)
+                .thenCompose(
+                        isMoved ->
+                                throttle.after(ClusterLoad.bytesOf(choice.segment()))
+                                        .thenApply(over -> isMoved));
+    }
+
+    /** The generation that has replaced a segment, if that should move here too. */
+    private Optional<Choice> successorOf(Choice choice) {
+        Optional<TopicMetadata> topic = choice.stored().topic().knownIn(metadata.view());
+        return topic.flatMap(known -> known.segment(choice.segment().number()))
+                .filter(now -> !isStopped && now.generation() > choice.segment().generation())
+                .flatMap(
+                        now ->
+                                currentBalance
+                                        .get()
+                                        .sourceOf(topic.orElseThrow(), now)
+                                        .map(
+                                                source ->
+                                                        new Choice(
+                                                                topic.orElseThrow(), now, source)));
+    }
+
+    private CompletionStage<Boolean> move(Choice choice, PieceReader.Pace pace) {
         var here = new Replica(self.nodeId(), self.storeId());
         List<Replica> kept =
                 Stream.concat(
@@ -262,7 +333,7 @@ final class SegmentMoves {
                         choice.stored(),
                         choice.count(),
                         choice.loser(),
-                        pace(choice),
+                        pace,
                         () -> store.onWorker(() -> isStillUseful(choice)))
                 .thenCompose(
                         isAdded ->
@@ -293,14 +364,18 @@ final class SegmentMoves {
         }
         return metadata.propose(
                         new OperationsCommand.DropReplica(
-                                choice.stored().id(), choice.topic().id(), dropped, kept))
+                                choice.stored().id(),
+                                choice.topic().id(),
+                                dropped,
+                                kept,
+                                choice.segment().generation()))
                 .thenApply(Outcome::isApplied);
     }
 
     /** A slow copy gives way as soon as its segment changes, since that may call for a repair. */
-    private SegmentCopier.Pace pace(Choice choice) {
-        return new SegmentCopier.Pace(
-                Optional.of(throttle),
+    private PieceReader.Pace pace(Choice choice, boolean isThrottled) {
+        return new PieceReader.Pace(
+                isThrottled ? Optional.of(throttle) : Optional.empty(),
                 () -> {
                     if (!isUnchanged(choice)) {
                         throw new CancellationException(

@@ -2,11 +2,15 @@ package io.walrus.node.replica;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.Payloads;
+import io.walrus.node.storage.ReplicaStore;
+import io.walrus.node.storage.StoredSegment;
+import io.walrus.protocol.Reply;
 import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 
 /**
  * An entry between replicas: its time (i64, big-endian, milliseconds since 1970), then its bytes as
@@ -30,6 +34,20 @@ final class TimedEntry {
     record Run(Instant appendedAt, List<ByteBuffer> entries) {}
 
     private TimedEntry() {}
+
+    /** Returns {@link ReplicaStore#raw} as the reply to RAW. */
+    static CompletionStage<Reply> read(
+            ReplicaStore store, StoredSegment held, long offset, int bytesMax) {
+        return store.raw(held, offset, bytesMax)
+                .thenApply(
+                        entries ->
+                                entries.isEmpty()
+                                        ? Reply.empty()
+                                        : new Reply.Batch(
+                                                held.number(),
+                                                entries.get(entries.size() - 1).offset() + 1,
+                                                entries.stream().map(TimedEntry::write).toList()));
+    }
 
     static Buffer write(Entry entry) {
         return write(entry.timestampMillis(), entry.payload());

@@ -1,12 +1,14 @@
 package io.walrus.node.segment;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Ticker;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -16,9 +18,10 @@ import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 
 /**
- * Deletes this node's copies of segments that their topics keep no more: when the metadata shows
- * it, and at the first look also what was removed while the node was away. A crash in the middle
- * leaves copies that the next start deletes. Any thread; nothing blocks.
+ * Deletes this node's copies of segments that retention has removed, and the generations that
+ * compaction has replaced, absorbed or abandoned. It acts when the metadata shows it, and at the
+ * first look also on what changed while the node was down. A crash in the middle leaves copies that
+ * the next start deletes. Any thread; nothing blocks.
  */
 public final class RemovedSegments {
 
@@ -30,8 +33,8 @@ public final class RemovedSegments {
 
     private final Sweeps sweeps;
 
-    /** The first segment of each topic that has lost segments, as of its last change. */
-    private final Map<String, StoredSegment> firstKept = new HashMap<>();
+    /** Each topic as of its last change. */
+    private final Map<String, TopicMetadata> seen = new HashMap<>();
 
     private volatile ClusterMetadata last;
 
@@ -39,6 +42,32 @@ public final class RemovedSegments {
         this.store = store;
         this.replicas = replicas;
         this.sweeps = new Sweeps(this::deleteAllRemoved, clockNanos);
+    }
+
+    /**
+     * Whether no later view can refer to this generation of a segment. An outdated view may miss
+     * that, but never reports it wrongly. It is false for a deleted topic.
+     */
+    public static boolean isObsolete(StoredSegment segment, ClusterMetadata view) {
+        return segment.topic()
+                .knownIn(view)
+                .filter(topic -> isObsolete(segment, topic))
+                .isPresent();
+    }
+
+    private static boolean isObsolete(StoredSegment segment, TopicMetadata topic) {
+        return topic.isRemoved(segment.number())
+                || topic.isSuperseded(segment.number(), segment.generation());
+    }
+
+    /** Whether the pass that is running may still publish this generation of a segment. */
+    public static boolean isPending(StoredSegment segment, ClusterMetadata view) {
+        return segment.topic()
+                .knownIn(view)
+                .filter(topic -> topic.segment(segment.number()).isPresent())
+                .flatMap(TopicMetadata::compaction)
+                .filter(pass -> pass.isRunning() && pass.generation() == segment.generation())
+                .isPresent();
     }
 
     /** Checks the whole store for a while after each removal. */
@@ -53,27 +82,48 @@ public final class RemovedSegments {
             last = change.view();
         }
         if (change.topics().isEmpty()) {
-            firstKept.values().removeIf(first -> !first.topic().isIn(last));
+            seen.keySet().retainAll(last.topics().keySet());
         }
+        boolean hasUnseenRemovals = false;
         for (String name : change.topics().orElseGet(last.topics()::keySet)) {
-            last.topic(name)
-                    .filter(topic -> topic.isRemoved(1))
-                    .ifPresentOrElse(
-                            topic -> deleteNewlyRemoved(topic, isFirst),
-                            () -> firstKept.remove(name));
+            TopicMetadata topic = last.topic(name).orElse(null);
+            TopicMetadata before = topic == null ? seen.remove(name) : seen.put(name, topic);
+            if (topic == null || !(topic.isRemoved(1) || topic.compaction().isPresent())) {
+                continue;
+            }
+            if (before == null || before.id() != topic.id()) {
+                hasUnseenRemovals = true;
+            } else {
+                deleteNewlyObsolete(before, topic);
+            }
         }
-        if (isFirst && !firstKept.isEmpty()) {
+        if (hasUnseenRemovals && isFirst) {
             sweeps.once();
+        } else if (hasUnseenRemovals) {
+            sweeps.begin();
         }
     }
 
-    private void deleteNewlyRemoved(TopicMetadata topic, boolean isLeftToSweep) {
-        StoredSegment first = StoredSegment.of(topic, topic.firstSegment().number());
-        StoredSegment before = firstKept.put(topic.name(), first);
-        int from = before != null && before.topic().equals(first.topic()) ? before.number() : 1;
-        if (!isLeftToSweep && from < first.number()) {
-            IntStream.range(from, first.number())
-                    .forEach(number -> delete(StoredSegment.of(topic, number), topic));
+    /** No view names the outputs that a pass has abandoned, so those are left to the sweeps. */
+    private void deleteNewlyObsolete(TopicMetadata before, TopicMetadata topic) {
+        IntStream numbers =
+                IntStream.concat(
+                        before.segments().stream().mapToInt(SegmentMetadata::number),
+                        IntStream.range(
+                                before.lastSegment().number() + 1, topic.lastSegment().number()));
+        List<StoredSegment> obsolete =
+                numbers.mapToObj(number -> StoredSegment.of(before, number))
+                        .filter(segment -> isObsolete(segment, topic))
+                        .toList();
+        for (StoredSegment segment : obsolete) {
+            OptionalLong count =
+                    before.segment(segment.number())
+                            .map(SegmentMetadata::count)
+                            .filter(OptionalLong::isPresent)
+                            .orElseGet(() -> topic.removedCount(segment.number()));
+            delete(segment, count);
+        }
+        if (!obsolete.isEmpty() || !before.compaction().equals(topic.compaction())) {
             sweeps.extend();
         }
     }
@@ -84,20 +134,22 @@ public final class RemovedSegments {
                         held -> {
                             ClusterMetadata view = last;
                             for (StoredSegment segment : held) {
-                                if (segment.isRemovedIn(view)) {
+                                if (isObsolete(segment, view)) {
                                     delete(
                                             segment,
-                                            view.topic(segment.topic().name()).orElseThrow());
+                                            segment.topic()
+                                                    .knownIn(view)
+                                                    .orElseThrow()
+                                                    .removedCount(segment.number()));
                                 }
                             }
                         });
     }
 
-    private void delete(StoredSegment segment, TopicMetadata topic) {
+    private void delete(StoredSegment segment, OptionalLong count) {
         if (!deleting.add(segment)) {
             return;
         }
-        OptionalLong count = topic.removedCount(segment.number());
         store.deleteSegment(segment, count)
                 .whenComplete(
                         (done, failure) -> {

@@ -34,6 +34,7 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.PlacedRead;
@@ -231,6 +232,12 @@ public final class RequestHandlers {
                 (topic, it, request) -> replicas.moveCursor(topic, it, plain(request)));
         on(Command.Fence.class, (topic, it, request) -> replicas.fence(topic, it, plain(request)));
         on(Command.Copy.class, (topic, it, request) -> replicas.copy(topic, it, plain(request)));
+        on(
+                GenerationCommand.Copy.class,
+                (topic, it, request) -> replicas.generation(topic, it, plain(request)));
+        on(
+                GenerationCommand.Blocks.class,
+                (topic, it, request) -> replicas.generation(topic, it, plain(request)));
         on(Command.Raw.class, (topic, it, request) -> replicas.raw(topic, it, plain(request)));
         on(
                 RecordCommand.Producers.class,
