@@ -146,7 +146,11 @@ final class GenerationQuorum {
         fill(view, chosen, wanted, usable);
         // This node has a copy even while it is draining.
         fill(view, chosen, wanted / 2 + 1, self.isIn(view) ? List.of(self.node()) : List.of());
-        return chosen.stream().map(node -> replicaOn(view, node)).toList();
+        // The first holder is the cleaner, which must not change in the middle of its pass.
+        return Stream.concat(holders.stream().filter(chosen::contains), chosen.stream())
+                .distinct()
+                .map(node -> replicaOn(view, node))
+                .toList();
     }
 
     private void fill(

@@ -295,12 +295,8 @@ public final class ReplicaRequests {
                 isReplaced
                         ? CompletableFuture.failedStage(
                                 Reason.CHANGED.refusal(held + " was compacted"))
-                        : raw(held, request.offset(), request.maxBytes()));
-    }
-
-    /** Returns {@link ReplicaStore#raw} as the reply to RAW and DUMP. */
-    public CompletionStage<Reply> raw(StoredSegment held, long offset, int bytesMax) {
-        return TimedEntry.read(store.replicas(), held, offset, bytesMax);
+                        : TimedEntry.read(
+                                store.replicas(), held, request.offset(), request.maxBytes()));
     }
 
     /** Answers PRODS from this node's copy of a sealed segment. */
