@@ -115,6 +115,12 @@ public sealed interface Command extends Request {
      *   <li>{@code start_offset}, {@code start_place}: The topic offset of the oldest readable
      *       entry, and its {@code segment} and {@code offset}.
      *   <li>{@code settings}: The topic's Kafka configs.
+     *   <li>{@code compression}, {@code compaction}: {@code on} or {@code off}. The latter is
+     *       absent instead of off, and is {@code awaits_opt_in} if an operator has yet to confirm
+     *       the policy.
+     *   <li>{@code compacted_segments}: The {@code start_offset}, {@code end_offset}, {@code
+     *       records} and {@code tombstones} of each, if there are any. {@code sealed_segments} then
+     *       counts offsets, and still lists the merged segments that places refer to.
      *   <li>{@code current_segment}, {@code leader_node}: The open segment and its leader.
      *   <li>{@code open_segment_entries}: The number of entries in the open segment. Only its
      *       leader reports this.

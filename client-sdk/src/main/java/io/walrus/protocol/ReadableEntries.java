@@ -7,8 +7,9 @@ import java.util.List;
  * computed.
  *
  * <p>A reader's lag is the number of entries at or after its position. Entries that were removed,
- * trimmed or given up do not count, because the reader will never receive them. A reader without a
- * position is at the start. Instances are immutable.
+ * trimmed, compacted or given up do not count, because the reader will never receive them. Within a
+ * compacted segment, the lag is an upper bound. A reader without a position is at the start.
+ * Instances are immutable.
  */
 public final class ReadableEntries {
 
@@ -25,6 +26,10 @@ public final class ReadableEntries {
         }
     }
 
+    /** The topic offsets {@code [start, end)} of a compacted segment, and its remaining records. */
+    public record Compacted(long start, long end, long records) {}
+
+    private final List<Compacted> compacted;
     private final long base;
     private final List<Segment> segments;
     private final long start;
@@ -37,10 +42,17 @@ public final class ReadableEntries {
      * @param segments in order, starting with the one that holds that entry
      */
     public ReadableEntries(long start, List<Segment> segments) {
-        this(start, segments, start, start + segments.stream().mapToLong(Segment::retained).sum());
+        this(
+                start,
+                segments,
+                start,
+                start + segments.stream().mapToLong(Segment::retained).sum(),
+                List.of());
     }
 
-    private ReadableEntries(long base, List<Segment> segments, long start, long end) {
+    private ReadableEntries(
+            long base, List<Segment> segments, long start, long end, List<Compacted> compacted) {
+        this.compacted = List.copyOf(compacted);
         this.base = base;
         this.segments = List.copyOf(segments);
         this.start = start;
@@ -49,7 +61,30 @@ public final class ReadableEntries {
 
     /** Applies the leader's reply to OFFSETS, which may be newer than the list of segments. */
     public ReadableEntries withOffsets(long leaderStart, long leaderEnd) {
-        return new ReadableEntries(base, segments, Math.max(start, leaderStart), leaderEnd);
+        return new ReadableEntries(
+                base, segments, Math.max(start, leaderStart), leaderEnd, compacted);
+    }
+
+    /** Returns these entries without the holes of the given segments, none of which is given up. */
+    public ReadableEntries withCompacted(List<Compacted> ranges) {
+        return new ReadableEntries(base, segments, start, end, ranges);
+    }
+
+    /** Returns how many retained offsets are known to have lost their entry to compaction. */
+    public long holes() {
+        return holesFrom(start);
+    }
+
+    private long holesFrom(long from) {
+        return compacted.stream()
+                .mapToLong(
+                        range ->
+                                Math.max(
+                                        0,
+                                        Math.min(end, range.end())
+                                                - Math.max(from, range.start())
+                                                - range.records()))
+                .sum();
     }
 
     /** Returns the topic offset that the next entry will get. */
@@ -65,7 +100,7 @@ public final class ReadableEntries {
     /** Returns the lag of a reader whose next entry has a topic offset, which may be any number. */
     public long lagAt(long topicOffset) {
         long from = Math.min(end, Math.max(start, topicOffset));
-        long lag = end - from;
+        long lag = end - from - holesFrom(from);
         long segmentStart = base;
         for (Segment segment : segments) {
             long segmentEnd = segmentStart + segment.retained();

@@ -27,6 +27,24 @@ final class ReadableEntriesTest {
     }
 
     @Test
+    void holesAreNotLag() {
+        var merged =
+                new ReadableEntries(
+                                0,
+                                List.of(
+                                        new Segment(1, 0, 60, false),
+                                        new Segment(4, 0, 40, false),
+                                        new Segment(5, 0, 5, false)))
+                        .withCompacted(List.of(new ReadableEntries.Compacted(0, 100, 7)));
+
+        assertThat(merged.count()).isEqualTo(12);
+        assertThat(merged.holes()).isEqualTo(93);
+        assertThat(merged.lagAt(2, 9)).as("an upper bound").isEqualTo(12);
+        assertThat(merged.lagAt(4, 38)).isEqualTo(7);
+        assertThat(merged.lagAt(100)).isEqualTo(5);
+    }
+
+    @Test
     void givenUpEntriesAreNotLag() {
         assertThat(entries.lagAt(109)).isEqualTo(6);
         assertThat(entries.lagAt(110)).isEqualTo(5);

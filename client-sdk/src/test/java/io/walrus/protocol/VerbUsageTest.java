@@ -36,6 +36,7 @@ class VerbUsageTest {
             case "count" -> Wire.latin("1");
             case "how" -> Wire.latin("safe");
             case "rule" -> Wire.latin("at-least-once");
+            case "settings" -> Wire.latin("segment.ms=3");
             case "retention" -> Wire.latin("unread");
             default -> Wire.latin("3");
         };

@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
@@ -189,7 +190,8 @@ public final class TopicStates {
                             0,
                             sealedEntries(state)
                                     + state.getLong(OPEN_ENTRIES, 0L)
-                                    - trimmed(state));
+                                    - trimmed(state)
+                                    - readable(state, start(state)).holes());
         }
         return entries
                 + (states.stream().allMatch(state -> state.containsKey(OPEN_ENTRIES)) ? "" : "+");
@@ -213,7 +215,9 @@ public final class TopicStates {
         JsonArray givenUp = state.getJsonArray("given_up_segments", new JsonArray());
         int last = Math.max(end.segment(), state.getInteger("current_segment", 1));
         var segments = new ArrayList<ReadableEntries.Segment>();
-        for (int number = start.segment(); number <= last; number++) {
+        var numbers = new TreeSet<>(List.of(end.segment(), last));
+        counts.fieldNames().forEach(number -> numbers.add(Integer.valueOf(number)));
+        for (int number : numbers.tailSet(start.segment())) {
             long count =
                     counts.getLong(
                             Integer.toString(number), number == end.segment() ? end.offset() : 0);
@@ -224,7 +228,22 @@ public final class TopicStates {
                             count,
                             givenUp.contains(number)));
         }
-        return new ReadableEntries(state.getLong("start_offset", 0L), segments);
+        return new ReadableEntries(state.getLong("start_offset", 0L), segments)
+                .withCompacted(compacted(state, givenUp));
+    }
+
+    private static List<ReadableEntries.Compacted> compacted(JsonObject state, JsonArray givenUp) {
+        JsonObject all = state.getJsonObject("compacted_segments", new JsonObject());
+        return all.fieldNames().stream()
+                .filter(number -> !givenUp.contains(Integer.valueOf(number)))
+                .map(all::getJsonObject)
+                .map(
+                        one ->
+                                new ReadableEntries.Compacted(
+                                        one.getLong("start_offset"),
+                                        one.getLong("end_offset"),
+                                        one.getLong("records")))
+                .toList();
     }
 
     /** How many entries were trimmed from the segments that still exist. */

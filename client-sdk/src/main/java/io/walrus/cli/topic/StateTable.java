@@ -97,18 +97,25 @@ final class StateTable {
         JsonObject leaders = state.getJsonObject("segment_leaders", new JsonObject());
         JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
         JsonObject states = state.getJsonObject("segment_states", new JsonObject());
+        JsonObject compacted = state.getJsonObject("compacted_segments", new JsonObject());
         JsonArray missing = state.getJsonArray("missing_segments", new JsonArray());
         JsonArray givenUp = state.getJsonArray("given_up_segments", new JsonArray());
 
         for (int segment : numbers(leaders, counts, state)) {
             String key = Integer.toString(segment);
+            if (!compacted.isEmpty() && !leaders.containsKey(key)) {
+                // Compaction has merged it into an earlier segment.
+                continue;
+            }
             String known = counts.containsKey(key) ? "sealed" : "open";
             List<Object> row = new ArrayList<>(firstCells);
             row.add(segment);
             String lost = givenUp.contains(segment) ? "given-up" : "missing";
-            row.add(missing.contains(segment) ? lost : states.getString(key, known));
+            JsonObject rest = compacted.getJsonObject(key);
+            String held = rest == null ? states.getString(key, known) : "compacted";
+            row.add(missing.contains(segment) ? lost : held);
             row.add(leaders.getValue(key));
-            row.add(entries(state, counts, segment));
+            row.add(rest == null ? entries(state, counts, segment) : rest.getValue("records"));
             addReplicas(row, state, key);
             if (hasSizes) {
                 addSizes(row, state, key);

@@ -7,7 +7,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.ClusterQuery;
@@ -21,6 +21,7 @@ import io.walrus.protocol.StoredRecord;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -124,7 +125,10 @@ final class EntryScan {
 
     /** Reads the chunk that starts, or in a backward scan ends, with the located entry. */
     private CompletionStage<Void> readAround(CursorPosition next) {
-        if (partition.segment(next.segment()).filter(SegmentMetadata::isGivenUp).isPresent()) {
+        if (partition
+                .partFrom(next.segment())
+                .filter(part -> part.segment().isGivenUp())
+                .isPresent()) {
             skipSegment(next, "it was lost and given up");
             return CompletableFuture.completedStage(null);
         }
@@ -172,7 +176,10 @@ final class EntryScan {
         long end =
                 isInSegment
                         ? read.next().offset()
-                        : partition.sealedCounts().getOrDefault(next.segment(), next.offset() + 1);
+                        : partOf(next)
+                                .map(SegmentPart::count)
+                                .orElse(OptionalLong.empty())
+                                .orElse(next.offset() + 1);
         long bytes = entries.stream().mapToLong(entry -> entry.record().length()).sum();
         scannedBytes += bytes;
         if (read.missed() > 0 || lacksOffsets(entries)) {
@@ -184,12 +191,24 @@ final class EntryScan {
                     entries,
                     base);
             planNextChunk(Math.max(1, bytes / Math.max(1, entries.size())));
+            if (entries.stream().noneMatch(entry -> entry.offset() <= next.offset())) {
+                // The chunk had only holes, of which there may be millions.
+                chunkEntries =
+                        (int)
+                                Math.min(
+                                        Integer.MAX_VALUE,
+                                        Math.max(chunkEntries, 8 * (earlier + 1)));
+            }
         } else if (entries.isEmpty()) {
             fail("the reply has no data");
         } else {
             chunkEntries = (int) Math.max(1, Math.min(entries.size(), (earlier + 1) / 2));
             readBytes = readBytesMax;
         }
+    }
+
+    private Optional<SegmentPart> partOf(CursorPosition place) {
+        return partition.partFrom(place.segment()).filter(part -> part.number() == place.segment());
     }
 
     private static boolean lacksOffsets(List<RecordPage.Entry> entries) {
@@ -247,10 +266,7 @@ final class EntryScan {
     /** A lost segment must not hide the entries beyond it. */
     private void skipSegment(CursorPosition next, String lost) {
         OptionalLong end =
-                partition
-                        .segment(next.segment())
-                        .map(SegmentMetadata::endOffset)
-                        .orElse(OptionalLong.empty());
+                partOf(next).map(part -> part.segment().endOffset()).orElse(OptionalLong.empty());
         if (end.isEmpty()) {
             fail(lost);
             return;

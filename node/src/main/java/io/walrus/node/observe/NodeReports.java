@@ -9,6 +9,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
@@ -139,7 +140,11 @@ public final class NodeReports {
         state.put("last_sealed_entry_offset", topic.sealedEndOffset());
         countOfOpen(topic).ifPresent(count -> state.put("open_segment_entries", count));
         ObjectNode sealed = state.putObject("sealed_segments");
-        topic.sealedCounts().forEach((number, count) -> sealed.put(number.toString(), count));
+        // Clients compute with places, which still refer to the segments before any merge.
+        for (SegmentPart part : topic.partsBetween(1, Integer.MAX_VALUE)) {
+            part.count().ifPresent(count -> sealed.put(Integer.toString(part.number()), count));
+        }
+        addCompacted(state, topic);
         ObjectNode leaders = state.putObject("segment_leaders");
         topic.segmentLeaders().forEach((number, node) -> leaders.put(number.toString(), node));
         ObjectNode states = state.putObject("segment_states");
@@ -176,6 +181,19 @@ public final class NodeReports {
                     TopicSettings.awaitsOptIn(topic.settings()) ? "awaits_opt_in" : "on");
         }
         return state;
+    }
+
+    private static void addCompacted(ObjectNode state, TopicMetadata topic) {
+        for (SegmentMetadata segment : topic.segments()) {
+            if (segment.compacted().isPresent()) {
+                state.withObjectProperty("compacted_segments")
+                        .putObject(Integer.toString(segment.number()))
+                        .put("start_offset", segment.baseOffset().orElseThrow())
+                        .put("end_offset", segment.endOffset().orElseThrow())
+                        .put("records", segment.records())
+                        .put("tombstones", segment.compacted().get().tombstones());
+            }
+        }
     }
 
     private OptionalLong countOfOpen(TopicMetadata topic) {

@@ -126,7 +126,11 @@ public final class TopicPages {
             Optional<Long> end = i < ends.size() ? ends.get(i) : Optional.empty();
             isComplete &= end.isPresent();
             entries +=
-                    Math.max(0, end.orElse(partition.sealedEndOffset()) - partition.startOffset());
+                    Math.max(
+                            0,
+                            end.orElse(partition.sealedEndOffset())
+                                    - partition.startOffset()
+                                    - TopicReports.holesIn(partition));
         }
         return row.put("entries", entries).put("complete", isComplete);
     }

@@ -8,6 +8,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.read.TopicOffsets;
 import java.util.List;
 import java.util.Locale;
 
@@ -100,7 +101,14 @@ final class TopicReports {
     }
 
     private static long sealedEntries(TopicMetadata partition) {
-        return Math.max(0, partition.sealedEndOffset() - partition.startOffset());
+        return Math.max(
+                0, partition.sealedEndOffset() - partition.startOffset() - holesIn(partition));
+    }
+
+    static long holesIn(TopicMetadata partition) {
+        return partition.segments().stream().anyMatch(segment -> segment.compacted().isPresent())
+                ? TopicOffsets.readable(partition, unsealed -> 0).holes()
+                : 0;
     }
 
     private ObjectNode recentPartition(TopicMetadata partition) {
@@ -131,7 +139,7 @@ final class TopicReports {
         row.put("epoch", segment.epoch());
         segment.baseOffset().ifPresent(base -> row.put("baseOffset", base));
         if (segment.count().isPresent()) {
-            row.put("entries", segment.count().getAsLong());
+            row.put("entries", segment.records());
         } else {
             status.readableCount(topic, segment).ifPresent(count -> row.put("entries", count));
         }

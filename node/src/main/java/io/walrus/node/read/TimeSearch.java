@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +39,7 @@ final class TimeSearch {
     static CompletionStage<CursorPosition> find(
             ClusterMetadata view, TopicMetadata topic, long epochMillis, Asked asked) {
         SegmentMetadata last = topic.lastSegment();
-        CursorPosition start = topic.beginning();
+        CursorPosition start = storedStartOf(topic);
         Asked untrimmed =
                 segment ->
                         asked.offsetIn(segment)
@@ -54,7 +55,19 @@ final class TimeSearch {
                         .toList();
         return new TimeSearch(topic.name(), held, untrimmed)
                 .between(0, held.size() - 1)
-                .thenApply(found -> orMissing(view, topic, epochMillis, found));
+                .thenApply(found -> orMissing(view, topic, epochMillis, found))
+                .thenApply(
+                        found ->
+                                topic.segment(found.segment())
+                                        .orElseThrow()
+                                        .placeOf(found.offset()));
+    }
+
+    /** The search counts offsets from the start of a stored segment, which may be a merged one. */
+    private static CursorPosition storedStartOf(TopicMetadata topic) {
+        CursorPosition start = topic.beginning();
+        SegmentPart part = topic.partFrom(start.segment()).orElseThrow();
+        return new CursorPosition(part.segment().number(), part.storedOffsetOf(start));
     }
 
     /** Goes back over the missing segments that come directly before the position. */
@@ -64,8 +77,11 @@ final class TimeSearch {
             return found;
         }
         CursorPosition place = found;
-        for (int number = found.segment() - 1; number >= topic.beginning().segment(); number--) {
-            SegmentMetadata earlier = topic.segment(number).orElseThrow();
+        CursorPosition start = storedStartOf(topic);
+        int number = found.segment();
+        while (number > start.segment()) {
+            SegmentMetadata earlier = topic.segmentBefore(number).orElseThrow();
+            number = earlier.number();
             boolean isOlder =
                     earlier.size().filter(size -> size.newestMillis() < epochMillis).isPresent();
             if (earlier.isMissing(view) && !isOlder) {
@@ -74,7 +90,7 @@ final class TimeSearch {
                 break;
             }
         }
-        return place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place;
+        return place.compareTo(start) < 0 ? start : place;
     }
 
     /** No segment in front of the range has it; the last one of the range does, or none. */

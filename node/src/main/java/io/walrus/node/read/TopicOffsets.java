@@ -4,11 +4,13 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ReadableEntries;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -67,24 +69,30 @@ public final class TopicOffsets {
     public static ReadableEntries readable(
             TopicMetadata topic, ToLongFunction<SegmentMetadata> unsealed) {
         CursorPosition start = topic.beginning();
-        return new ReadableEntries(
-                topic.startOffset(),
-                topic.segments().stream()
-                        .filter(segment -> segment.number() >= start.segment())
-                        .map(
-                                segment ->
-                                        new ReadableEntries.Segment(
-                                                segment.number(),
-                                                segment.number() == start.segment()
-                                                        ? start.offset()
-                                                        : 0,
-                                                segment.count()
-                                                        .orElseGet(
-                                                                () ->
-                                                                        unsealed.applyAsLong(
-                                                                                segment)),
-                                                segment.isGivenUp()))
-                        .toList());
+        var parts = new ArrayList<ReadableEntries.Segment>();
+        for (SegmentPart part : topic.partsBetween(start.segment(), Integer.MAX_VALUE)) {
+            long count = part.count().orElseGet(() -> unsealed.applyAsLong(part.segment()));
+            parts.add(
+                    new ReadableEntries.Segment(
+                            part.number(),
+                            part.offsetOf(start),
+                            count,
+                            part.segment().isGivenUp()));
+        }
+        return new ReadableEntries(topic.startOffset(), parts).withCompacted(compacted(topic));
+    }
+
+    /** The offsets that compaction has thinned out, with the number of records that remain. */
+    private static List<ReadableEntries.Compacted> compacted(TopicMetadata topic) {
+        return topic.segments().stream()
+                .filter(segment -> segment.compacted().isPresent() && !segment.isGivenUp())
+                .map(
+                        segment ->
+                                new ReadableEntries.Compacted(
+                                        segment.baseOffset().orElseThrow(),
+                                        segment.endOffset().orElseThrow(),
+                                        segment.records()))
+                .toList();
     }
 
     /** The segment whose seal the later offsets are waiting for, if any. */

@@ -228,7 +228,8 @@ final class OffsetQueries {
         return partition.segments().stream()
                 .filter(each -> Brokers.leaderEpoch(each) >= epoch)
                 .findFirst()
-                .map(segment -> TopicOffsets.baseOf(partition, segment.number() + 1))
+                .flatMap(segment -> partition.segmentAfter(segment.number()))
+                .map(SegmentMetadata::baseOffset)
                 .orElse(OptionalLong.empty());
     }
 }
