@@ -115,10 +115,7 @@ public final class RecordFormat {
      */
     public static int valueStart(ByteBuffer bytes, int start) {
         int flags = bytes.get(start);
-        int at = start + 1 + Integer.bitCount(flags & (TIMESTAMP | NOT_BEFORE)) * Long.BYTES;
-        if ((flags & KEY) != 0) {
-            at = varintEnd(bytes, at) + varintAt(bytes, at);
-        }
+        int at = (flags & KEY) != 0 ? keyEnd(bytes, start) : timesEnd(bytes, start);
         if ((flags & HEADERS) != 0) {
             int count = varintAt(bytes, at);
             at = varintEnd(bytes, at);
@@ -128,6 +125,22 @@ public final class RecordFormat {
             }
         }
         return at;
+    }
+
+    /** Like {@link #valueStart}, for the first byte of the key. The record must have a key. */
+    public static int keyStart(ByteBuffer bytes, int start) {
+        return varintEnd(bytes, timesEnd(bytes, start));
+    }
+
+    /** Like {@link #keyStart}, for the index after the key. */
+    public static int keyEnd(ByteBuffer bytes, int start) {
+        return keyStart(bytes, start) + varintAt(bytes, timesEnd(bytes, start));
+    }
+
+    private static int timesEnd(ByteBuffer bytes, int start) {
+        return start
+                + 1
+                + Integer.bitCount(bytes.get(start) & (TIMESTAMP | NOT_BEFORE)) * Long.BYTES;
     }
 
     /** Returns the time at an index of an encoded record, whatever the buffer's byte order. */

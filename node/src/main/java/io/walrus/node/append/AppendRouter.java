@@ -201,6 +201,11 @@ public final class AppendRouter {
         return handovers.saveBefore(topic, before);
     }
 
+    /** Tries to bring the topic's producer checkpoint up to its open segment, on any node. */
+    public CompletionStage<Boolean> checkpointProducers(TopicMetadata topic) {
+        return handovers.checkpoint(topic);
+    }
+
     /** Retries failed handovers, and forgets the queues of deleted topics once they are unused. */
     public Ticker ticker() {
         return ticker;

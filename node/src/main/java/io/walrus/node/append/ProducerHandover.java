@@ -154,7 +154,9 @@ final class ProducerHandover {
         if (topic.isEmpty()) {
             return CompletableFuture.completedStage(false);
         }
-        if (!hasBegun) {
+        // The cleaner advances the checkpoint itself before it compacts a segment.
+        if (!hasBegun
+                || history.unread().stream().anyMatch(number -> isCleaned(topic.get(), number))) {
             begin(topic.get());
         }
         CompletionStage<Void> reads = DONE;
@@ -171,11 +173,7 @@ final class ProducerHandover {
     private void begin(TopicMetadata topic) {
         Optional<ProducerCheckpoint> checkpoint = topic.producers();
         covered = checkpoint.map(ProducerCheckpoint::segment).orElse(0);
-        history =
-                checkpoint
-                        .map(ProducerCheckpoint::bytes)
-                        .map(ProducerHistoryFormat::decode)
-                        .orElse(ProducerHistory.NONE);
+        history = ProducerHistory.checkpointOf(topic);
         if (usesCheckpoints && covered + 1 < segment.number()) {
             history = history.withUnread(covered + 1);
         }
@@ -190,10 +188,22 @@ final class ProducerHandover {
         hasBegun = true;
     }
 
+    /** Whether a segment is compacted, and the checkpoint has its producers instead. */
+    private static boolean isCleaned(TopicMetadata topic, int number) {
+        return topic.isSuperseded(number, 0)
+                && number <= topic.producers().map(ProducerCheckpoint::segment).orElse(0)
+                && !ProducerHistory.checkpointOf(topic).unread().contains(number);
+    }
+
     /** Adds the producers of an earlier segment if that is possible now. Never fails. */
     private CompletionStage<Void> read(StoredSegment earlier) {
         ClusterMetadata view = metadata.view();
         Optional<SegmentMetadata> known = earlier.knownIn(view);
+        Optional<TopicMetadata> topic = earlier.topic().knownIn(view);
+        if (topic.filter(now -> isCleaned(now, earlier.number())).isPresent()) {
+            // The next round begins again with the newer checkpoint.
+            return DONE;
+        }
         if (known.isEmpty() || known.get().isGivenUp()) {
             history = history.withLost(earlier.number());
             return DONE;

@@ -122,13 +122,21 @@ final class ProducerHandovers implements ProducerHandover.Node {
         if (!level.isMet() || lacking >= before || known.isEmpty()) {
             return CompletableFuture.completedStage(false);
         }
-        StoredSegment open = StoredSegment.of(topic, topic.lastSegment().number());
         return producersOf(StoredSegment.of(topic, lacking), known.get())
                 .thenCompose(
                         found ->
                                 found.producers().isEmpty()
                                         ? CompletableFuture.completedStage(false)
-                                        : new ProducerHandover(open, true, metadata, this).round());
+                                        : checkpoint(topic));
+    }
+
+    /**
+     * Brings the checkpoint up to the open segment, whichever node leads that. Completes with
+     * whether it did.
+     */
+    CompletionStage<Boolean> checkpoint(TopicMetadata topic) {
+        StoredSegment open = StoredSegment.of(topic, topic.lastSegment().number());
+        return new ProducerHandover(open, true, metadata, this).round();
     }
 
     /** Tries again to read the segments that could not be read. Returns whether any remain. */

@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.append.AppendRouter;
+import io.walrus.node.compaction.Cleaner;
 import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
@@ -43,14 +44,15 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 public final class Maintenance {
 
-    /** The parts that open, seal and remove segments. */
+    /** The parts that open, seal, compact and remove segments. */
     public record Segments(
             SegmentReconciler reconciler,
             Rollover rollover,
             LeadershipTransfer transfer,
             Drain drain,
             RemovedSegments removed,
-            RetentionMonitor retention) {}
+            RetentionMonitor retention,
+            Cleaner cleaner) {}
 
     /** The parts that keep the replicas complete, well placed and compressed. */
     public record Copies(
@@ -129,6 +131,7 @@ public final class Maintenance {
         monitors.add(segments.removed().ticker());
 
         slowTicks.add(segments.retention().surveyTicker());
+        slowTicks.add(segments.cleaner().ticker());
         slowTicks.add(segments.drain().ticker());
         slowTicks.add(requests.appends().hangTicker());
         slowTicks.add(stalls.ticker());
@@ -174,6 +177,7 @@ public final class Maintenance {
 
     private void report(ViewChange change) {
         segments.retention().onChange(change);
+        segments.cleaner().onChange(change);
         requests.groups().onChange(change);
         requests.coordinators().onChange(change);
 
@@ -222,6 +226,7 @@ public final class Maintenance {
         sweep();
         abandoned.monitor();
         segments.retention().monitor();
+        segments.cleaner().monitor();
         requests.groups().monitor();
         copies.rebalancer().monitor();
     }
@@ -264,6 +269,7 @@ public final class Maintenance {
         slowTicks.forEach(Ticker::stop);
         requests.coordinators().stop();
         monitors.forEach(Ticker::stop);
+        segments.cleaner().stop();
         copies.rebalancer().stop();
         copies.packer().stop();
         copies.cursors().stop();

@@ -18,6 +18,11 @@ import java.util.concurrent.CompletionStage;
  */
 public record ReaderPositions(DataPlane plane, MetadataService metadata) {
 
+    /** Returns the shared cursor, whichever node keeps it. */
+    public CompletionStage<CursorPosition> ofSharedCursor(StoredTopic partition) {
+        return plane.sharedCursor(partition).toCompletionStage();
+    }
+
     /** Returns the first unfinished entry of each work-queue group. */
     public CompletionStage<List<CursorPosition>> ofGroups(TopicMetadata partition) {
         StoredTopic stored = StoredTopic.of(partition);

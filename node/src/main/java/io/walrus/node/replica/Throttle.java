@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  * Limits background reads to a total rate, however many segments share them. Thread-safe; the lock
  * guards the time.
  */
-final class Throttle {
+public final class Throttle {
 
     private final Scheduler scheduler;
     private final double nanosPerByte;
@@ -16,14 +16,14 @@ final class Throttle {
     /** When all bytes so far will have been paid for. */
     private long paidNanos;
 
-    Throttle(Scheduler scheduler, long bytesPerSecond) {
+    public Throttle(Scheduler scheduler, long bytesPerSecond) {
         this.nanosPerByte = 1e9 / bytesPerSecond;
         this.scheduler = scheduler;
         this.paidNanos = scheduler.nanoTime();
     }
 
     /** Completes when the reader of these bytes may continue. A few bytes cause no pause. */
-    CompletionStage<Void> after(long bytes) {
+    public CompletionStage<Void> after(long bytes) {
         return scheduler.delay(TimeUnit.NANOSECONDS.toMillis(charge(bytes)));
     }
 

@@ -8,12 +8,12 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Decides which topics the next pass of retention checks. A topic is either due, or sleeps until a
- * deadline, an append or a change of its metadata. Thread-safe; the lock guards all changes.
+ * Decides which topics retention or compaction checks next. A topic is either due, or sleeps until
+ * a deadline, an append or a change of its metadata. Thread-safe; the lock guards all changes.
  */
-final class DueTopics {
+public final class DueTopics {
 
-    private record Deadline(long millis, String topic) {}
+    private record Deadline(long millis, String topic, boolean endsAtAppend) {}
 
     private final NavigableSet<String> due = new TreeSet<>();
 
@@ -25,12 +25,12 @@ final class DueTopics {
                     Comparator.comparingLong(Deadline::millis).thenComparing(Deadline::topic));
 
     /** Makes a topic due. */
-    synchronized void add(String topic) {
+    public synchronized void add(String topic) {
         remove(topic);
         due.add(topic);
     }
 
-    synchronized void remove(String topic) {
+    public synchronized void remove(String topic) {
         due.remove(topic);
         Deadline deadline = sleeping.remove(topic);
         if (deadline != null) {
@@ -39,14 +39,35 @@ final class DueTopics {
     }
 
     /** Makes a topic due if it sleeps. */
-    void wake(String topic) {
+    public void wake(String topic) {
         if (sleeping.containsKey(topic)) {
             add(topic);
         }
     }
 
+    /** Makes a topic due if it sleeps until its next append. */
+    void wakeForAppend(String topic) {
+        Deadline deadline = sleeping.get(topic);
+        if (deadline != null && deadline.endsAtAppend()) {
+            add(topic);
+        }
+    }
+
+    /** Makes all sleeping topics due, and returns whether any topic is due now. */
+    public boolean wakeAll() {
+        return !at(Long.MAX_VALUE).isEmpty();
+    }
+
+    /** Returns when the next topic is due, or {@link Long#MAX_VALUE} if none has a deadline. */
+    public synchronized long nextMillis() {
+        if (!due.isEmpty()) {
+            return 0;
+        }
+        return deadlines.isEmpty() ? Long.MAX_VALUE : deadlines.first().millis();
+    }
+
     /** Returns the topics that are due, including those whose deadlines are not after this time. */
-    synchronized List<String> at(long nowMillis) {
+    public synchronized List<String> at(long nowMillis) {
         while (!deadlines.isEmpty() && deadlines.first().millis() <= nowMillis) {
             add(deadlines.first().topic());
         }
@@ -56,18 +77,24 @@ final class DueTopics {
     /**
      * Call it before reading a topic's entries, so that any later append makes the topic due again.
      */
-    synchronized void beginCheck(String topic) {
+    public synchronized void beginCheck(String topic) {
         if (!due.contains(topic)) {
-            sleep(new Deadline(Long.MAX_VALUE, topic));
+            sleep(new Deadline(Long.MAX_VALUE, topic, true));
         }
     }
 
     /** Sets the deadline of a topic, unless it was woken or removed during its check. */
-    synchronized void endCheck(String topic, long deadlineMillis) {
+    public synchronized void endCheck(String topic, long deadlineMillis) {
         if (sleeping.containsKey(topic)) {
-            deadlines.remove(sleeping.get(topic));
-            sleep(new Deadline(deadlineMillis, topic));
+            Deadline before = sleeping.get(topic);
+            deadlines.remove(before);
+            sleep(new Deadline(deadlineMillis, topic, before.endsAtAppend()));
         }
+    }
+
+    /** Lets a topic that is being checked sleep through appends afterwards. */
+    synchronized void ignoreAppends(String topic) {
+        sleeping.computeIfPresent(topic, (name, one) -> new Deadline(one.millis(), name, false));
     }
 
     private void sleep(Deadline deadline) {

@@ -6,6 +6,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
@@ -25,8 +26,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Applies the rules of the topics that this node leads, one topic after the other. Any thread;
- * nothing blocks.
+ * Applies the rules of the topics that this node leads, and seals their open segments by age, one
+ * topic after the other. Any thread; nothing blocks.
  */
 public final class RetentionMonitor {
 
@@ -86,29 +87,29 @@ public final class RetentionMonitor {
      * Returns what a rule would remove from a topic that this node leads, if nothing were added.
      */
     public CompletionStage<RetentionPlan> preview(TopicMetadata topic, RetentionRule rule) {
-        return facts(topic, rule).thenApply(RetentionPlan::preview);
+        return facts(topic, rule, sizes.of(topic)).thenApply(RetentionPlan::preview);
     }
 
-    private CompletionStage<RetentionPlan.Facts> facts(TopicMetadata topic, RetentionRule rule) {
+    private CompletionStage<RetentionPlan.Facts> facts(
+            TopicMetadata topic,
+            RetentionRule rule,
+            CompletionStage<Map<Integer, SegmentSize>> measured) {
         CompletionStage<Map<String, CursorPosition>> positions =
                 rule.unread()
                         ? readers.positions(topic)
                         : CompletableFuture.completedStage(Map.of());
-        return sizes.of(topic)
-                .thenCombine(
-                        positions,
-                        (known, all) ->
-                                new RetentionPlan.Facts(
-                                        metadata.view(),
-                                        topic,
-                                        rule,
-                                        futureDates.corrected(topic, known),
-                                        all.values(),
-                                        survey.fullDisks(),
-                                        survey.clock().isConfirmed()
-                                                ? survey.clock().earliestMillis()
-                                                : 0,
-                                        survey.clock().latestMillis()));
+        return measured.thenCombine(
+                positions,
+                (known, all) ->
+                        new RetentionPlan.Facts(
+                                metadata.view(),
+                                topic,
+                                rule,
+                                futureDates.corrected(topic, known),
+                                all.values(),
+                                survey.fullDisks(),
+                                survey.clock().isConfirmed() ? survey.clock().earliestMillis() : 0,
+                                survey.clock().latestMillis()));
     }
 
     /** Periodically; joins a pass over the topics that is in progress. */
@@ -142,7 +143,7 @@ public final class RetentionMonitor {
 
     /** Has the next pass check a topic that has new entries. Cheap enough for every append. */
     public void onAppended(String topic) {
-        due.wake(topic);
+        due.wakeForAppend(topic);
     }
 
     /** Asks other nodes while something about them is unknown or urgent. */
@@ -158,8 +159,12 @@ public final class RetentionMonitor {
     /** The coordinators of groups remove the old segments of internal topics themselves. */
     private boolean isDue(TopicMetadata topic) {
         return !topic.isInternal()
-                && (hasRule(topic) || TrimmedSegments.hasAny(topic))
+                && (hasPlan(topic) || TrimmedSegments.hasAny(topic))
                 && topic.openSegment().filter(self::opened).isPresent();
+    }
+
+    private boolean hasPlan(TopicMetadata topic) {
+        return hasRule(topic) || RetentionPlan.sealsByAge(metadata.view(), topic);
     }
 
     private boolean hasRule(TopicMetadata topic) {
@@ -195,7 +200,7 @@ public final class RetentionMonitor {
                 .thenCompose(
                         freed ->
                                 stored.knownIn(metadata.view())
-                                        .filter(this::hasRule)
+                                        .filter(this::hasPlan)
                                         .map(this::apply)
                                         .orElseGet(
                                                 () ->
@@ -217,7 +222,7 @@ public final class RetentionMonitor {
     private CompletionStage<Long> apply(TopicMetadata topic) {
         RetentionRule rule = metadata.view().retentionOf(topic);
         return CompletableFuture.completedStage(rule)
-                .thenCompose(now -> facts(topic, now))
+                .thenCompose(now -> facts(topic, now, measure(topic, now)))
                 .thenCompose(
                         facts ->
                                 apply(topic, rule, RetentionPlan.of(facts))
@@ -226,6 +231,22 @@ public final class RetentionMonitor {
                         failure -> {
                             tell(topic, Refusals.of(failure).message());
                             return 0L;
+                        });
+    }
+
+    /** Without a rule, only the first entry of the open segment sets the time of the next check. */
+    private CompletionStage<Map<Integer, SegmentSize>> measure(
+            TopicMetadata topic, RetentionRule rule) {
+        if (!rule.equals(RetentionRule.EVERYTHING)) {
+            return sizes.of(topic);
+        }
+        return sizes.ofOpen(topic)
+                .thenApply(
+                        open -> {
+                            if (!open.isEmpty()) {
+                                due.ignoreAppends(topic.name());
+                            }
+                            return open;
                         });
     }
 

@@ -2,11 +2,15 @@ package io.walrus.node.retention;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.storage.SegmentLimits;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -29,6 +33,9 @@ import java.util.concurrent.TimeUnit;
  *   <li>A stalled reader has caused the topic to accumulate 64 or more segments. Further segments
  *       grow to their full size.
  * </ul>
+ *
+ * <p>Only sealed segments are compressed and compacted. The open segment is therefore also sealed
+ * at the age that its {@link SegmentLimits} set, or after an hour if it is worth compressing.
  *
  * @param before the first segment that stays
  * @param segments how many are removed
@@ -53,13 +60,18 @@ public record RetentionPlan(
      * An open segment is closed once it has this part of what is kept: so much more than asked for
      * may be there.
      */
-    private static final int PARTS = 4;
+    public static final int PARTS = 4;
 
     /** Where only readers decide: how long an open segment waits that they have passed. */
     private static final long PASSED_MILLIS = TimeUnit.HOURS.toMillis(1);
 
     /** A topic that has so many segments, because a reader is slow, gets no small ones. */
     private static final int SEGMENTS_MAX = 64;
+
+    /** An open segment of this age and size is sealed, so that it can be compressed. */
+    private static final long QUIET_MILLIS = TimeUnit.HOURS.toMillis(1);
+
+    private static final long QUIET_BYTES_MIN = 1 << 20;
 
     /** Removing a smaller segment would not help a full disk. */
     private static final long RESCUE_BYTES_MIN = 1 << 20;
@@ -89,7 +101,7 @@ public record RetentionPlan(
         }
 
         long count(SegmentMetadata segment) {
-            return segment.count().orElse(size(segment).entries());
+            return segment.count().isPresent() ? segment.records() : size(segment).entries();
         }
     }
 
@@ -124,7 +136,7 @@ public record RetentionPlan(
                 removed.stream().mapToLong(segment -> facts.size(segment).bytes()).sum(),
                 kept.stream().mapToLong(facts::count).sum(),
                 kept.stream().mapToLong(segment -> facts.size(segment).bytes()).sum(),
-                closesOpen(facts),
+                closesOpen(facts) || sealMillis(facts) <= facts.latestMillis(),
                 before > usual);
     }
 
@@ -134,6 +146,42 @@ public record RetentionPlan(
      * or on facts that are missing.
      */
     static long nextCheckMillis(Facts facts) {
+        return facts.rule().equals(RetentionRule.EVERYTHING)
+                ? sealMillis(facts)
+                : Math.min(sealMillis(facts), nextRemovalMillis(facts));
+    }
+
+    /** Returns whether the open segment of a topic may be sealed by age without any rule. */
+    static boolean sealsByAge(ClusterMetadata view, TopicMetadata topic) {
+        return view.featureLevel() >= FeatureLevel.RECOVERY
+                && (SegmentLimits.of(topic).ageMillisMax() < Long.MAX_VALUE
+                        || isSealedWhenQuiet(topic));
+    }
+
+    private static boolean isSealedWhenQuiet(TopicMetadata topic) {
+        return TopicSettings.isCompressionEnabled(topic.settings())
+                && topic.segments().size() < SEGMENTS_MAX;
+    }
+
+    /** When the open segment is due by age, or may have grown enough to be compressed. */
+    private static long sealMillis(Facts facts) {
+        TopicMetadata topic = facts.topic();
+        SegmentSize open = facts.size(topic.lastSegment());
+        if (open.entries() == 0
+                || topic.openSegment().isEmpty()
+                || !sealsByAge(facts.view(), topic)) {
+            return Long.MAX_VALUE;
+        }
+        long age = Math.abs(facts.latestMillis() - open.oldestMillis());
+        long left = SegmentLimits.of(topic).ageMillisMax() - age;
+        if (isSealedWhenQuiet(topic)) {
+            boolean isTooSmall = age >= QUIET_MILLIS && open.bytes() < QUIET_BYTES_MIN;
+            left = Math.min(left, isTooSmall ? QUIET_MILLIS : QUIET_MILLIS - age);
+        }
+        return after(facts.latestMillis(), left);
+    }
+
+    private static long nextRemovalMillis(Facts facts) {
         TopicMetadata topic = facts.topic();
         RetentionRule rule = facts.rule();
         boolean isComplete =
@@ -181,10 +229,20 @@ public record RetentionPlan(
     private static int firstWithinLimits(Facts facts) {
         TopicMetadata topic = facts.topic();
         if (!facts.rule().isLimited()) {
-            boolean isRead = facts.rule().unread() && !facts.readers().isEmpty();
+            boolean isRead = removesWhatIsRead(facts);
             return isRead ? topic.lastSegment().number() + 1 : topic.firstSegment().number();
         }
         return Math.max(firstYoung(facts), firstWithinSize(facts));
+    }
+
+    /** A topic that is only compacted keeps the latest record of each key, even once it is read. */
+    private static boolean removesWhatIsRead(Facts facts) {
+        Map<String, String> settings = facts.topic().settings();
+        return facts.rule().unread()
+                && !facts.readers().isEmpty()
+                && (!TopicSettings.isCompactionEnabled(settings)
+                        || settings.getOrDefault(TopicSettings.CLEANUP_POLICY, "")
+                                .contains("delete"));
     }
 
     /** A young segment protects all later ones, whose dates may come from a wrong clock. */
@@ -197,7 +255,7 @@ public record RetentionPlan(
                 if (age == 0 || facts.earliestMillis() - newest <= age) {
                     break;
                 }
-                first = segment.number() + 1;
+                first = numberAfter(facts.topic(), segment);
             }
         }
         return first;
@@ -211,7 +269,7 @@ public record RetentionPlan(
             SegmentMetadata segment = segments.get(at);
             if (reaches(newerEntries, facts.rule().entries())
                     || reaches(newerBytes, facts.rule().bytes())) {
-                return segment.number() + 1;
+                return numberAfter(facts.topic(), segment);
             }
             newerEntries += facts.count(segment);
             newerBytes += facts.size(segment).bytes();
@@ -232,7 +290,7 @@ public record RetentionPlan(
         boolean isOnFullDisk =
                 !Collections.disjoint(facts.fullDisks(), first.holders(facts.view()));
         return isOversized && isOnFullDisk && facts.size(first).bytes() >= RESCUE_BYTES_MIN
-                ? first.number() + 1
+                ? numberAfter(facts.topic(), first)
                 : first.number();
     }
 
@@ -251,10 +309,28 @@ public record RetentionPlan(
     }
 
     private static int firstNeeded(Facts facts, CursorPosition reader, boolean includesOpen) {
-        int next = reader.segment() + 1;
-        boolean isAtEnd =
-                facts.topic().isBehind(reader, next) || (includesOpen && isAtEnd(facts, reader));
-        return isAtEnd ? next : reader.segment();
+        return includesOpen && isAtEnd(facts, reader)
+                ? facts.topic().lastSegment().number() + 1
+                : firstNeeded(facts.topic(), reader);
+    }
+
+    /** Returns the first stored segment that a reader at that place has not finished. */
+    static int firstNeeded(TopicMetadata topic, CursorPosition place) {
+        return topic.partFrom(place.segment())
+                .map(SegmentPart::segment)
+                .map(
+                        one ->
+                                topic.isBehind(place, numberAfter(topic, one))
+                                        ? numberAfter(topic, one)
+                                        : one.number())
+                .orElse(place.segment());
+    }
+
+    /** The numbers have gaps where compaction has merged segments. */
+    private static int numberAfter(TopicMetadata topic, SegmentMetadata segment) {
+        return topic.segmentAfter(segment.number())
+                .map(SegmentMetadata::number)
+                .orElse(segment.number() + 1);
     }
 
     private static boolean closesOpen(Facts facts) {
@@ -269,9 +345,8 @@ public record RetentionPlan(
         // A first entry from the future would otherwise keep the segment open indefinitely.
         long age = Math.abs(facts.latestMillis() - open.oldestMillis());
         if (!rule.isLimited()) {
-            return rule.unread()
+            return removesWhatIsRead(facts)
                     && age > PASSED_MILLIS
-                    && !facts.readers().isEmpty()
                     && facts.readers().stream().allMatch(reader -> isAtEnd(facts, reader));
         }
         return isLargePart(age, rule.ageMillis())

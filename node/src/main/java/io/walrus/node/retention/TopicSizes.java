@@ -50,7 +50,7 @@ public final class TopicSizes {
     }
 
     /** By segment; those of nodes that do not answer are missing. */
-    CompletionStage<Map<Integer, SegmentSize>> of(TopicMetadata topic) {
+    public CompletionStage<Map<Integer, SegmentSize>> of(TopicMetadata topic) {
         var known = new HashMap<Integer, SegmentSize>();
         var unrecorded = new ArrayList<SegmentMetadata>();
         for (SegmentMetadata segment : topic.segments()) {
@@ -65,6 +65,14 @@ public final class TopicSizes {
                             known.putAll(here);
                             return withOthers(topic, known);
                         });
+    }
+
+    /** Measures only the open segment, which this node leads. */
+    CompletionStage<Map<Integer, SegmentSize>> ofOpen(TopicMetadata topic) {
+        SegmentMetadata open = topic.lastSegment();
+        return store.reads().readableCount(StoredSegment.of(topic, open.number())) == 0
+                ? CompletableFuture.completedStage(Map.of())
+                : store.sizes(topic, List.of(open));
     }
 
     private CompletionStage<Map<Integer, SegmentSize>> withOthers(

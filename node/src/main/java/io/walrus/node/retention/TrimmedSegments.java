@@ -98,11 +98,8 @@ final class TrimmedSegments {
     }
 
     private static int firstToKeep(TopicMetadata topic) {
-        CursorPosition start = topic.beginning();
-        int next = start.segment() + 1;
-        return next <= topic.lastSegment().number() && topic.isBehind(start, next)
-                ? next
-                : start.segment();
+        return Math.min(
+                topic.lastSegment().number(), RetentionPlan.firstNeeded(topic, topic.beginning()));
     }
 
     /** Rolls the open segment over if it has entries and all of them are trimmed. */

@@ -1,5 +1,8 @@
 package io.walrus.node.storage;
 
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.ProducerCheckpoint;
+import io.walrus.metadata.TopicMetadata;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -7,8 +10,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -129,6 +135,57 @@ public record ProducerHistory(
             int lostSegment,
             List<Integer> unread) {
         this(new TreeMap<>(producers), hasForgotten, lostSegment, unread);
+    }
+
+    /** Returns what a topic's checkpoint remembers. */
+    public static ProducerHistory checkpointOf(TopicMetadata topic) {
+        return topic.producers()
+                .map(ProducerCheckpoint::bytes)
+                .map(ProducerHistoryFormat::decode)
+                .orElse(NONE);
+    }
+
+    /** Returns the first segment whose producers a topic's checkpoint has yet to take over. */
+    public static int firstLackingIn(TopicMetadata topic) {
+        return checkpointOf(topic).unread.stream()
+                .filter(number -> topic.segment(number).filter(one -> !one.isGivenUp()).isPresent())
+                .findFirst()
+                .orElse(topic.producers().map(ProducerCheckpoint::segment).orElse(0) + 1);
+    }
+
+    /** Returns the segments with the batches that a Kafka producer may still resend. */
+    public Set<Integer> segmentsOfLastBatches() {
+        return producers.values().stream()
+                .flatMap(producer -> producer.keeping(RUNS_MIN).runs().stream())
+                .map(Run::segment)
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns the place of a numbered entry, if it is remembered. */
+    public Optional<CursorPosition> placeOf(ProducerSequence mark) {
+        return Optional.ofNullable(of(mark.producer()))
+                .map(producer -> producer.holding(mark.sequence()))
+                .map(
+                        run ->
+                                new CursorPosition(
+                                        run.segment(),
+                                        run.offset() + mark.sequence() - run.sequence()));
+    }
+
+    /**
+     * Returns whether an entry would be remembered if it were in a segment that this history
+     * covers.
+     */
+    public boolean wouldRemember(ProducerSequence mark, int segment) {
+        Producer known = of(mark.producer());
+        if (lostSegment >= segment || unread.contains(segment)) {
+            return false;
+        }
+        // A producer that was forgotten may have returned with later entries.
+        return known == null
+                ? !hasForgotten
+                : mark.sequence()
+                        >= (hasForgotten ? known.runs().get(0).sequence() : known.forgottenEnd());
     }
 
     public boolean knows(long producer) {

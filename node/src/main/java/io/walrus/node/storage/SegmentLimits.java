@@ -1,32 +1,49 @@
 package io.walrus.node.storage;
 
+import io.walrus.metadata.CompactionState;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The size and the age at which a topic's own settings end its open segment.
  *
  * @param bytesMax replaces the node's limit, unless it is 0
- * @param ageMillisMax an append that comes later than this after the first starts a new segment
+ * @param ageMillisMax a segment ends this long after its first append
  */
 public record SegmentLimits(long bytesMax, long ageMillisMax) {
 
     /**
-     * The settings apply while a partition has fewer segments than this. Users of Kafka set tiny
-     * segments to hasten compaction, which here would only make the metadata grow without limit.
+     * The settings apply while a partition has fewer uncompacted segments than this, because tiny
+     * segments would otherwise make the metadata grow without limit. Compaction merges its own.
      */
     public static final int SEGMENTS_MAX = 256;
 
+    /** Kafka's default for {@code segment.ms}, which only a compacted topic needs. */
+    private static final long COMPACTED_AGE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(7);
+
     static final SegmentLimits NONE = new SegmentLimits(0, Long.MAX_VALUE);
 
-    static SegmentLimits of(TopicMetadata topic) {
-        return topic.segments().size() < SEGMENTS_MAX ? setOn(topic) : NONE;
+    public static SegmentLimits of(TopicMetadata topic) {
+        return hasUncompacted(topic, SEGMENTS_MAX) ? NONE : setOn(topic);
     }
 
     /** Returns whether a topic has just reached the number of segments that suspends its limits. */
     public static boolean areSuspendedFrom(TopicMetadata topic) {
-        return topic.segments().size() == SEGMENTS_MAX && !setOn(topic).equals(NONE);
+        return hasUncompacted(topic, SEGMENTS_MAX)
+                && !hasUncompacted(topic, SEGMENTS_MAX + 1)
+                && !setOn(topic).equals(NONE);
+    }
+
+    /** Returns whether that many of the newest segments are beyond the cleaned offset. */
+    private static boolean hasUncompacted(TopicMetadata topic, int count) {
+        List<SegmentMetadata> segments = topic.segments();
+        return segments.size() >= count
+                && segments.get(segments.size() - count).baseOffset().orElse(Long.MAX_VALUE)
+                        >= topic.compaction().map(CompactionState::cleanedOffset).orElse(0L);
     }
 
     private static SegmentLimits setOn(TopicMetadata topic) {
@@ -34,7 +51,7 @@ public record SegmentLimits(long bytesMax, long ageMillisMax) {
         if (settings.isEmpty()) {
             return NONE;
         }
-        long age = TopicSettings.number(settings, TopicSettings.SEGMENT_MILLIS, Long.MAX_VALUE);
+        long age = ageMillisOf(settings);
         long jitterMax =
                 Math.min(
                         age,
@@ -44,5 +61,17 @@ public record SegmentLimits(long bytesMax, long ageMillisMax) {
         return new SegmentLimits(
                 TopicSettings.number(settings, TopicSettings.SEGMENT_BYTES, 0),
                 jitterMax > 0 ? age - Math.floorMod(scattered, jitterMax) : age);
+    }
+
+    private static long ageMillisOf(Map<String, String> settings) {
+        return TopicSettings.isCompactionEnabled(settings)
+                ? Math.min(
+                        TopicSettings.number(
+                                settings,
+                                TopicSettings.SEGMENT_MILLIS,
+                                COMPACTED_AGE_MILLIS_DEFAULT),
+                        TopicSettings.number(
+                                settings, TopicSettings.COMPACTION_LAG_MILLIS_MAX, Long.MAX_VALUE))
+                : TopicSettings.number(settings, TopicSettings.SEGMENT_MILLIS, Long.MAX_VALUE);
     }
 }

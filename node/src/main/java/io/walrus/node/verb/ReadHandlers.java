@@ -14,6 +14,7 @@ import io.walrus.node.read.TopicReads;
 import io.walrus.node.routing.RequestForwarder;
 import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Reason;
+import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.ReadResult.Stop;
 import io.walrus.node.storage.SegmentReads;
@@ -236,6 +237,10 @@ final class ReadHandlers {
                                                                                             find))));
             return;
         }
+        if (topic.isSuperseded(find.segment(), 0)) {
+            request.answer().accept(findInCheckpoint(topic, find));
+            return;
+        }
         forwarder.inSegment(
                 request,
                 topic,
@@ -247,6 +252,23 @@ final class ReadHandlers {
                                 request.isForwarded(),
                                 Reply.empty(),
                                 () -> findHere(segment, find)));
+    }
+
+    /** Compaction may have removed the entry, but it has saved the segment's producers first. */
+    private static Reply findInCheckpoint(TopicMetadata topic, Command.Find find) {
+        ProducerHistory history = ProducerHistory.checkpointOf(topic);
+        var mark = new ProducerSequence(find.producer(), find.sequence());
+        Optional<CursorPosition> place = history.placeOf(mark);
+        if (place.isPresent()) {
+            return new Reply.Place(place.get().segment(), place.get().offset());
+        }
+        return find.segment() < ProducerHistory.firstLackingIn(topic)
+                        && history.wouldRemember(mark, find.segment())
+                ? Reply.empty()
+                : new Reply.Err(
+                        ErrorCode.GONE,
+                        "segment %d of %s was compacted, and the topic no longer remembers whether it had this entry; check the key's latest record before you send it again"
+                                .formatted(find.segment(), topic.name()));
     }
 
     private CompletionStage<Reply> findHere(StoredSegment segment, Command.Find find) {

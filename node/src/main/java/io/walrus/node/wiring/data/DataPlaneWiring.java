@@ -8,6 +8,9 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendRouter;
 import io.walrus.node.backup.CompactionPauses;
 import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.node.compaction.Cleaner;
+import io.walrus.node.compaction.CleanerNode;
+import io.walrus.node.compaction.CleanerOptions;
 import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
@@ -87,6 +90,7 @@ public final class DataPlaneWiring {
     private final NodeSurvey survey;
     private final Rebalancer rebalancer;
     private final SegmentPacker packer;
+    private final Cleaner cleaner;
     private final RequestHandlers handlers;
     private final Router router;
     private final DataPlane dataPlane;
@@ -122,6 +126,34 @@ public final class DataPlaneWiring {
                 () -> new DiskUsage(0, 0, 0));
     }
 
+    /** Creates a data plane with the default limits of compaction. */
+    public DataPlaneWiring(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            PeerLinks peers,
+            WriteGate gate,
+            RoutingOptions options,
+            Supplier<Set<Integer>> liveNodes,
+            Scheduler scheduler,
+            NodeMemory memory,
+            BalanceOptions balance,
+            Supplier<DiskUsage> disk) {
+        this(
+                self,
+                metadata,
+                store,
+                peers,
+                gate,
+                options,
+                liveNodes,
+                scheduler,
+                memory,
+                balance,
+                disk,
+                CleanerOptions.DEFAULTS);
+    }
+
     /**
      * @param self this node's identity in leases and seals
      * @param gate says whether this node holds the lease of a segment
@@ -139,7 +171,8 @@ public final class DataPlaneWiring {
             Scheduler scheduler,
             NodeMemory memory,
             BalanceOptions balance,
-            Supplier<DiskUsage> disk) {
+            Supplier<DiskUsage> disk,
+            CleanerOptions cleaning) {
         this.metadata = metadata;
         this.store = store;
         this.stalls = new Stalls(scheduler);
@@ -212,6 +245,26 @@ public final class DataPlaneWiring {
                 new RetentionMonitor(
                         self, metadata, sizes, readers, rollover, removal, survey, scheduler);
 
+        this.cleaner =
+                new Cleaner(
+                        new CleanerNode(
+                                self,
+                                metadata,
+                                store,
+                                reads,
+                                replication,
+                                survey,
+                                liveNodes,
+                                sizes::of,
+                                new Readers(
+                                        positions::ofSharedCursor,
+                                        positions::ofGroups,
+                                        positions::ofKafkaGroups),
+                                appends::checkpointProducers,
+                                memory.budget(NodeMemory.Use.READ_AHEAD),
+                                scheduler),
+                        cleaning);
+
         this.watches =
                 new Watches(
                         self.nodeId(),
@@ -248,7 +301,7 @@ public final class DataPlaneWiring {
                         replication.requests(),
                         sizes,
                         retention,
-                        new CompactionPauses(self, metadata, peers, (topic, millis) -> {}),
+                        new CompactionPauses(self, metadata, peers, cleaner::pause),
                         new ReplyMemory(memory),
                         clockNanos);
 
@@ -278,7 +331,8 @@ public final class DataPlaneWiring {
                                 transfer,
                                 drain,
                                 new RemovedSegments(store, replication, clockNanos),
-                                retention),
+                                retention,
+                                cleaner),
                         new Maintenance.Copies(
                                 replication,
                                 replicaMonitor,
@@ -349,6 +403,11 @@ public final class DataPlaneWiring {
     /** What this node has compressed. */
     public PackReport packing() {
         return packer.report();
+    }
+
+    /** Compacts the partitions that fall to this node. */
+    public Cleaner cleaner() {
+        return cleaner;
     }
 
     public CoordinatorRuntime coordinators() {

@@ -1,0 +1,40 @@
+package io.walrus.node.compaction;
+
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.read.SegmentReader;
+import io.walrus.node.replica.Replication;
+import io.walrus.node.retention.NodeSurvey;
+import io.walrus.node.retention.Readers;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Scheduler;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The parts of a node that its {@link Cleaner} uses.
+ *
+ * @param sizes measures the segments whose sizes the metadata lacks
+ * @param readers must work whichever node leads the partition
+ * @param checkpoint tries to bring the producer checkpoint up to the open segment
+ * @param memory a pass takes up to three quarters of it
+ */
+public record CleanerNode(
+        LeaseHolder self,
+        MetadataService metadata,
+        SegmentStore store,
+        SegmentReader reader,
+        Replication replication,
+        NodeSurvey survey,
+        Supplier<Set<Integer>> liveNodes,
+        Function<TopicMetadata, CompletionStage<Map<Integer, SegmentSize>>> sizes,
+        Readers readers,
+        Function<TopicMetadata, CompletionStage<Boolean>> checkpoint,
+        MemoryBudget memory,
+        Scheduler scheduler) {}
