@@ -29,6 +29,28 @@ public sealed interface GenerationCommand extends Command.OnRecords {
     }
 
     /**
+     * Reads a published generation. Offsets count from the start of the stored segment, across its
+     * parts. The reply is {@code OK <segment> <nextOffset> <count> <entries>}, where each entry is
+     * a {@link StoredRecord} with its topic offset.
+     *
+     * @param reach where the reply ends at the latest: 0 with the segment, 1 with the part of its
+     *     first entry, and 2 before a hole as well
+     */
+    record Read(String topic, int segment, long generation, long offset, int maxBytes, int reach)
+            implements GenerationCommand {
+        public Read {
+            TopicName.check(topic);
+            Range.segment(segment);
+            Range.generation(generation);
+            Range.offset(offset);
+            Range.bytes(maxBytes);
+            if (reach < 0 || reach > 2) {
+                throw new IllegalArgumentException("the reach must be 0, 1 or 2, got " + reach);
+            }
+        }
+    }
+
+    /**
      * Returns stored blocks of a complete copy: at least one, and otherwise at most 1 MiB. The
      * reply is {@code OK <segment> <total> <count> <entries>}, where the total is the number of
      * blocks in the copy, including those of its index.

@@ -126,6 +126,29 @@ final class ReplicaVerbs {
                                     .number(it.block())
                                     .number(it.codec()));
 
+    static final VerbRow<GenerationCommand.Read> READGEN =
+            new VerbRow<>(
+                    GenerationCommand.Read.class,
+                    Effect.NONE,
+                    Group.REPLICATE,
+                    Access.NODES,
+                    ReplyForm.BATCH,
+                    "READGEN <topic> <segment> <generation> <offset> <maxBytes> <reach>",
+                    in ->
+                            new GenerationCommand.Read(
+                                    in.name(),
+                                    in.integer(),
+                                    in.number(),
+                                    in.number(),
+                                    in.integer(),
+                                    in.integer()),
+                    (it, out) ->
+                            out.number(it.segment())
+                                    .number(it.generation())
+                                    .number(it.offset())
+                                    .number(it.maxBytes())
+                                    .number(it.reach()));
+
     static final VerbRow<Command.Sizes> SIZES =
             new VerbRow<>(
                     Command.Sizes.class,

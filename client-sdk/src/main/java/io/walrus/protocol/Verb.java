@@ -488,6 +488,7 @@ public enum Verb {
             (upgrade, out) -> out.number(upgrade.level())),
     COPYGEN(ReplicaVerbs.COPYGEN),
     BLOCKS(ReplicaVerbs.BLOCKS),
+    READGEN(ReplicaVerbs.READGEN),
     WATCH(ReplicaVerbs.WATCH);
 
     /** The effect of sending the same request twice. */

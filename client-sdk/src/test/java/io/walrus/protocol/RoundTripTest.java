@@ -267,6 +267,10 @@ class RoundTripTest {
                         .as(
                                 (name, number, block) ->
                                         new GenerationCommand.Blocks(name, number, 4, block, 1)),
+                Combinators.combine(topic, segment, offset)
+                        .as(
+                                (name, number, from) ->
+                                        new GenerationCommand.Read(name, number, 4, from, 100, 1)),
                 topic.map(
                         name -> new KafkaCommand.KafkaConfigs(name, List.of(Buffer.buffer("{}")))),
                 Combinators.combine(topic, small)

@@ -59,6 +59,8 @@ final class CompactionCommands {
         }
         List<SegmentMetadata> inputs =
                 topic.segments().stream()
+                        // The next segment takes its number and its epoch from the last one.
+                        .limit(topic.segments().size() - 1)
                         .dropWhile(segment -> segment.number() < number)
                         .limit(command.inputs().size())
                         .toList();

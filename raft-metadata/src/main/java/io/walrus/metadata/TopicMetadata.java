@@ -258,6 +258,11 @@ public record TopicMetadata(
         return kind().isInternal();
     }
 
+    /** Returns whether compaction is enabled, or has run before. */
+    public boolean mayBeCompacted() {
+        return compaction.isPresent() || TopicSettings.isCompactionEnabled(settings);
+    }
+
     /** Returns the oldest retained segment. */
     public SegmentMetadata firstSegment() {
         return segments.get(0);

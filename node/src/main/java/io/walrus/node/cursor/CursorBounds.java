@@ -2,7 +2,7 @@ package io.walrus.node.cursor;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
-import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -41,12 +41,17 @@ public final class CursorBounds {
      * cannot be told, so that readers go on while the leader is away. Never fails.
      */
     CompletionStage<Optional<Reply.Err>> refusal(TopicMetadata topic, CursorPosition place) {
+        if (topic.mayBeCompacted() && place.segment() < topic.lastSegment().number()) {
+            // The part may have grown in a newer view. The metadata checks the place as well.
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
         return checkOffset(topic, place).exceptionally(nobodyKnows -> Optional.empty());
     }
 
     private CompletionStage<Optional<Reply.Err>> checkOffset(
             TopicMetadata topic, CursorPosition place) {
-        Optional<SegmentMetadata> segment = topic.segment(place.segment());
+        Optional<SegmentPart> segment =
+                topic.partFrom(place.segment()).filter(part -> part.number() == place.segment());
         if (place.offset() == 0 || segment.isEmpty()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }

@@ -8,6 +8,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.read.FirstAppendTime;
 import io.walrus.node.read.SegmentReader;
@@ -95,8 +96,10 @@ public final class CursorSkip {
         if (!isLossAhead) {
             return CompletableFuture.completedFuture(next);
         }
-        var following = new CursorPosition(next.segment() + 1, 0);
-        return hasOnlyHoles(topic, next)
+        SegmentPart part = topic.partFrom(next.segment()).orElseThrow();
+        var following =
+                new CursorPosition(topic.segmentAfter(next.segment()).orElseThrow().number(), 0);
+        return hasOnlyHoles(topic, part.segment(), part.storedOffsetOf(next))
                 .thenCompose(
                         isEmpty ->
                                 isEmpty
@@ -107,16 +110,19 @@ public final class CursorSkip {
     private static CursorPosition skipLost(
             ClusterMetadata view, TopicMetadata topic, CursorPosition at) {
         CursorPosition next = TopicReads.skipSealedEnds(topic, at);
-        while (topic.segment(next.segment()).filter(segment -> segment.isLost(view)).isPresent()) {
+        while (topic.partFrom(next.segment())
+                .filter(part -> part.segment().isLost(view))
+                .isPresent()) {
             next = TopicReads.skipSealedEnds(topic, new CursorPosition(next.segment() + 1, 0));
         }
         return next;
     }
 
     /** Whether the rest of a segment is known to have no entries; false if it cannot be read. */
-    private CompletionStage<Boolean> hasOnlyHoles(TopicMetadata topic, CursorPosition from) {
-        StoredSegment segment = StoredSegment.of(topic, from.segment());
-        return reads.read(segment, from.offset(), false, new FirstAppendTime())
+    private CompletionStage<Boolean> hasOnlyHoles(
+            TopicMetadata topic, SegmentMetadata known, long from) {
+        StoredSegment segment = StoredSegment.of(topic, known.number());
+        return reads.read(segment, from, false, new FirstAppendTime())
                 .thenApply(rest -> rest.count() == 0 && rest.stop() == Stop.END_OF_SEGMENT)
                 .exceptionally(unreadable -> false);
     }

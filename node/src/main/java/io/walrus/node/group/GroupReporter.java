@@ -4,12 +4,14 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.read.TopicReads;
 import io.walrus.protocol.Partition;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -99,8 +101,20 @@ final class GroupReporter {
 
     private CompletionStage<Long> age(TopicMetadata topic, CursorPosition first) {
         CursorPosition at = TopicReads.skipSealedEnds(topic, first);
-        return node.timeOf(new SegmentId(topic.name(), at.segment()), at.offset())
+        SegmentPart part = topic.partFrom(at.segment()).orElse(null);
+        if (part == null) {
+            return CompletableFuture.completedStage(0L);
+        }
+        SegmentMetadata segment = part.segment();
+        // The rest of a compacted segment may consist of holes.
+        Optional<SegmentMetadata> next =
+                segment.compacted().flatMap(holes -> topic.segmentAfter(segment.number()));
+        return node.timeOf(new SegmentId(topic.name(), segment.number()), part.storedOffsetOf(at))
                 .thenApply(time -> Math.max(0, clockMillis.getAsLong() - time))
-                .exceptionally(unknownOrNone -> 0L);
+                .exceptionallyCompose(
+                        unknownOrNone ->
+                                next.isPresent()
+                                        ? age(topic, new CursorPosition(next.get().number(), 0))
+                                        : CompletableFuture.completedStage(0L));
     }
 }

@@ -1,7 +1,6 @@
 package io.walrus.node.group;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.storage.StoredTopic;
@@ -113,7 +112,19 @@ final class MissedEntries {
     }
 
     private static boolean isGivenUp(TopicMetadata known, int number) {
-        return known.segment(number).filter(SegmentMetadata::isGivenUp).isPresent();
+        return known.partFrom(number).filter(part -> part.segment().isGivenUp()).isPresent();
+    }
+
+    /** An entry that compaction has replaced with a later one of its key is not missed. */
+    private long countMissed(long[] places) {
+        TopicMetadata known = topic.knownIn(view.get()).orElse(null);
+        if (known == null || known.compaction().isEmpty()) {
+            return places.length;
+        }
+        long first = PackedPlace.of(known.beginning());
+        return Arrays.stream(places)
+                .filter(place -> place < first || isGivenUp(known, PackedPlace.segment(place)))
+                .count();
     }
 
     /**
@@ -130,7 +141,7 @@ final class MissedEntries {
                             .sorted()
                             .toArray();
             store.change(Kind.ACKNOWLEDGE, clockMillis.getAsLong(), some);
-            store.change(Kind.SKIP, some.length, state.next());
+            store.change(Kind.SKIP, countMissed(some), state.next());
         }
     }
 

@@ -38,7 +38,7 @@ public enum Lane {
         return switch (command.verb()) {
             case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
             case OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD -> DIRECT;
-            case DUMPX, LOADX, PAUSE -> DIRECT;
+            case READGEN, DUMPX, LOADX, PAUSE -> DIRECT;
             case WAIT -> ((Command.Wait) command).isAtSharedCursor() ? PARTITION : DIRECT;
             case EXCESS -> RETENTION;
             default -> command instanceof GroupCommand ? GROUP : PARTITION;

@@ -3,6 +3,8 @@ package io.walrus.node.read;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.EntryHeader;
 import io.walrus.node.storage.ReadResult;
 import io.walrus.node.storage.ReadResult.Stop;
@@ -13,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Copies the entries of one read into a {@link ReadBatch}: the first, and as many more as fit. */
 public final class EntryCollector implements RecordSink {
@@ -22,17 +25,25 @@ public final class EntryCollector implements RecordSink {
     private final EntryForm form;
     private final int entriesMax;
     private final int bytesMax;
-    private final boolean stopsAtHole;
+    private final Reach reach;
     private final List<Buffer> entries = new ArrayList<>();
     private long[] offsets;
     private long bytes;
     private long baseOffset = StoredRecord.NO_OFFSET;
 
-    private EntryCollector(EntryForm form, int entriesMax, int bytesMax, boolean stopsAtHole) {
+    /** The view that gives the entries their places; without one, they keep the stored offsets. */
+    private @Nullable TopicMetadata topic;
+
+    private @Nullable SegmentMetadata compacted;
+
+    /** The part of the entries, if their segment is compacted. */
+    private @Nullable SegmentPart part;
+
+    private EntryCollector(EntryForm form, int entriesMax, int bytesMax, Reach reach) {
         this.form = form;
         this.entriesMax = Math.min(entriesMax, Command.BATCH_ENTRIES_MAX);
         this.bytesMax = bytesMax;
-        this.stopsAtHole = stopsAtHole;
+        this.reach = reach;
         this.offsets = new long[Math.min(entriesMax, INITIAL_CAPACITY)];
     }
 
@@ -43,7 +54,7 @@ public final class EntryCollector implements RecordSink {
      * @param bytesMax of the payloads or encoded records alone
      */
     public static EntryCollector of(EntryForm form, int entriesMax, int bytesMax) {
-        return new EntryCollector(form, entriesMax, bytesMax, false);
+        return new EntryCollector(form, entriesMax, bytesMax, Reach.PART);
     }
 
     /**
@@ -51,18 +62,44 @@ public final class EntryCollector implements RecordSink {
      * directly before {@link ReadBatch#next}, from which the client counts back.
      */
     public static EntryCollector consecutive(EntryForm form, int entriesMax, int bytesMax) {
-        return new EntryCollector(form, entriesMax, bytesMax, true);
+        return new EntryCollector(form, entriesMax, bytesMax, Reach.CONSECUTIVE);
+    }
+
+    /** Returns a collector for the reply to READGEN, whose records have their topic offsets. */
+    public static EntryCollector forPeer(int entriesMax, int bytesMax, Reach reach) {
+        return new EntryCollector(EntryForm.RECORD, entriesMax, bytesMax, reach);
+    }
+
+    /** Makes the entries of a compacted segment get the places that they have in this view. */
+    public EntryCollector placedIn(TopicMetadata view) {
+        topic = view;
+        return this;
     }
 
     @Override
     public void startSegment(SegmentMetadata segment) {
         baseOffset = segment.baseOffset().orElse(StoredRecord.NO_OFFSET);
+        compacted =
+                topic == null || segment.generation() == 0 || reach == Reach.SEGMENT
+                        ? null
+                        : topic.segment(segment.number())
+                                .filter(known -> known.generation() == segment.generation())
+                                .orElse(null);
     }
 
     @Override
-    public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
-        int body = EntryHeader.bodyStart(offset, stored);
+    public boolean offer(long storedOffset, long appendedMillis, ByteBuffer stored) {
+        int body = EntryHeader.bodyStart(storedOffset, stored);
         int count = entries.size();
+        if (count == 0 && topic != null && compacted != null) {
+            part = topic.partFrom(compacted.placeOf(storedOffset).segment()).orElseThrow();
+            baseOffset += part.start();
+        }
+        long offset = part == null ? storedOffset : storedOffset - part.start();
+        if (part != null && offset >= part.count().orElseThrow()) {
+            return false;
+        }
+        boolean stopsAtHole = reach == Reach.CONSECUTIVE;
         bytes += stored.limit() - body;
         if (count > 0 && (bytes > bytesMax || (stopsAtHole && offset > offsets[count - 1] + 1))) {
             return false;
@@ -88,14 +125,27 @@ public final class EntryCollector implements RecordSink {
     }
 
     @Override
+    public Reach reach() {
+        return reach;
+    }
+
+    @Override
     public boolean needsOnlyPayloads() {
         return form == EntryForm.PAYLOAD;
+    }
+
+    /** The entries so far, without their places. */
+    public List<Buffer> entries() {
+        return entries;
     }
 
     /** Returns the entries of the read that began at that place and had that result. */
     public ReadBatch finish(CursorPosition from, ReadResult result) {
         CursorPosition next = result.next();
-        if (stopsAtHole && !entries.isEmpty()) {
+        if (part != null && next.segment() != part.number()) {
+            next = new CursorPosition(part.number(), part.count().orElseThrow());
+        }
+        if (reach == Reach.CONSECUTIVE && !entries.isEmpty()) {
             next = new CursorPosition(next.segment(), offsets[entries.size() - 1] + 1);
         }
         return new ReadBatch(

@@ -14,6 +14,7 @@ import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
@@ -26,8 +27,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Reads a segment at one other node, with READX or the best verb that its release knows. Any thread
- * may call; nothing blocks.
+ * Reads a segment at one other node, with READGEN if it is compacted, and otherwise with READX or
+ * the best verb that the node's release knows. Any thread may call; nothing blocks.
  */
 final class PeerReads {
 
@@ -54,8 +55,24 @@ final class PeerReads {
             SegmentMetadata known,
             long offset,
             RecordSink sink) {
+        var read = new Read(node, segment, known, offset, sink);
         EntryForm form = node.equals(older.get(node.id())) ? olderForm(sink) : EntryForm.PLACED;
-        return ask(new Read(node, segment, known, offset, sink), form).toCompletionStage();
+        return (segment.generation() > 0 ? askGeneration(read) : ask(read, form))
+                .toCompletionStage();
+    }
+
+    private Future<ReadResult> askGeneration(Read read) {
+        StoredSegment segment = read.segment();
+        var request =
+                new GenerationCommand.Read(
+                        segment.topic().name(),
+                        segment.number(),
+                        segment.generation(),
+                        read.offset(),
+                        Math.max(1, read.sink().bytesWanted()),
+                        RecordSink.Reach.BY_CODE.indexOf(read.sink().reach()));
+        return peers.askBriefly(read.node(), new PinnedCommand(segment.topic().id(), 0, request))
+                .map(reply -> take(read, EntryForm.RECORD, unlessRefused(segment, reply)));
     }
 
     private static EntryForm olderForm(RecordSink sink) {
@@ -134,7 +151,7 @@ final class PeerReads {
         int count = 0;
         for (Buffer entry :
                 form == EntryForm.PLACED ? PlacedRead.recordsIn(batch) : batch.entries()) {
-            long offset = form == EntryForm.PLACED ? PlacedRead.offsetOf(entry) : next;
+            long offset = offsetOf(read, form, entry, next);
             if (!offer(sink, offset, form, entry)) {
                 return result(read, offset, Stop.LIMIT, count);
             }
@@ -145,6 +162,14 @@ final class PeerReads {
         }
         next = batch.nextOffset();
         return result(read, next, next < end ? Stop.LIMIT : Stop.END_OF_SEGMENT, count);
+    }
+
+    private static long offsetOf(Read read, EntryForm form, Buffer entry, long following) {
+        if (read.segment().generation() > 0) {
+            // The topic offset follows the time of the append.
+            return entry.getLong(Long.BYTES) - read.known().baseOffset().orElseThrow();
+        }
+        return form == EntryForm.PLACED ? PlacedRead.offsetOf(entry) : following;
     }
 
     private static boolean offer(RecordSink sink, long offset, EntryForm form, Buffer entry) {

@@ -6,7 +6,7 @@ import io.walrus.node.storage.ReadResult.Stop;
 import java.util.List;
 import java.util.Objects;
 
-/** The entries that one read has copied from one segment, each with its place. Immutable. */
+/** The entries that one read has copied from one part, each with its place. Immutable. */
 public final class ReadBatch {
 
     private final CursorPosition from;

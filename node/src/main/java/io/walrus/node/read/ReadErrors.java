@@ -67,6 +67,13 @@ public final class ReadErrors {
                 : "'walrus cluster accept-loss %s'".formatted(TopicName.topicOf(partition));
     }
 
+    /** A retryable failure: the request has to be repeated with a newer view. */
+    public static RefusedException compacted(SegmentId segment) {
+        return Reason.STALE_VIEW.refusal(
+                "segment %d of %s has just been compacted; try again"
+                        .formatted(segment.number(), segment.topic()));
+    }
+
     /** A retryable failure: no replica has answered, or two nodes have different views. */
     static RefusedException notNow(SegmentId segment) {
         return Reason.PEER_UNAVAILABLE.refusal(

@@ -1,12 +1,14 @@
 package io.walrus.node.read;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.Reason;
@@ -17,6 +19,7 @@ import io.walrus.node.storage.ReadResult.Stop;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.storage.WriteFault;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -37,9 +40,13 @@ import java.util.function.Supplier;
  *
  * <p>An open segment is read only at its leader, which knows what was acknowledged. A sealed one is
  * read on this node if possible, and otherwise at the first replica that answers. A request that
- * another node has forwarded is answered here or refused. Any thread may call; nothing blocks.
+ * another node has forwarded is answered here or refused. Segments and offsets are the stored ones,
+ * and only the generation in the view is read; {@link TopicReads} translates places. Any thread may
+ * call; nothing blocks.
  */
 public final class SegmentReader {
+
+    private static final CompletionStage<Void> CONFIRMED = CompletableFuture.completedStage(null);
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -60,7 +67,8 @@ public final class SegmentReader {
      * Offers the entries of a segment from an offset on to a sink.
      *
      * @return fails only if the sink has taken nothing. The error is {@code GONE} if the segment is
-     *     missing, and {@code NO_LEADER} if it was removed, so that the retry passes it
+     *     missing, and {@code NO_LEADER} if it was removed or compacted, so that the retry uses a
+     *     newer view
      */
     public CompletionStage<ReadResult> read(
             StoredSegment segment, long offset, boolean isForwarded, RecordSink sink) {
@@ -89,6 +97,9 @@ public final class SegmentReader {
         if (segment.isRemovedIn(view)) {
             throw ReadErrors.notNow(segment.id());
         }
+        if (isCompactedIn(view, segment)) {
+            throw ReadErrors.compacted(segment.id());
+        }
         return segment.knownIn(view)
                 .map(known -> read(view, segment, known, offset, isForwarded, sink))
                 .orElseGet(() -> nothing(segment.number(), offset, Stop.END_OF_TOPIC));
@@ -103,7 +114,7 @@ public final class SegmentReader {
             RecordSink sink) {
         sink.startSegment(known);
         if (known.isGivenUp()) {
-            return nothing(segment.number() + 1, 0, Stop.LOST);
+            return nothing(numberAfter(view, segment), 0, Stop.LOST);
         }
         if (known.isSealedEmpty()) {
             return nothing(segment.number(), offset, Stop.END_OF_SEGMENT);
@@ -117,6 +128,57 @@ public final class SegmentReader {
                 (node, isLast) -> peerReads.read(node, segment, known, offset, sink));
     }
 
+    private static int numberAfter(ClusterMetadata view, StoredSegment segment) {
+        return following(view, segment).map(SegmentMetadata::number).orElse(segment.number() + 1);
+    }
+
+    private static Optional<SegmentMetadata> following(
+            ClusterMetadata view, StoredSegment segment) {
+        return segment.topic().knownIn(view).flatMap(topic -> topic.segmentAfter(segment.number()));
+    }
+
+    /** Whether the view has these offsets in another generation, or in a merged segment. */
+    private static boolean isCompactedIn(ClusterMetadata view, StoredSegment segment) {
+        return segment.knownIn(view).isEmpty()
+                && segment.topic()
+                        .knownIn(view)
+                        .filter(topic -> topic.partFrom(segment.number()).isPresent())
+                        .isPresent();
+    }
+
+    /**
+     * Completes once it is certain that a view's place has not been affected by compaction, and
+     * otherwise fails with a retryable error.
+     *
+     * <p>A node that is behind must not serve a value whose tombstone the others have removed, or
+     * misread a place that they have given out. The lease protects the open segment from that.
+     */
+    public CompletionStage<Void> confirm(TopicMetadata topic, CursorPosition place) {
+        boolean isOpen =
+                topic.openSegment().isPresent() && place.segment() >= topic.lastSegment().number();
+        if (isOpen || !topic.mayBeCompacted()) {
+            return CONFIRMED;
+        }
+        return metadata.catchUp()
+                .thenAccept(
+                        isUpToDate -> {
+                            if (!isUpToDate) {
+                                throw Refusals.noQuorum();
+                            }
+                            TopicMetadata now =
+                                    StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic);
+                            if (!compactionAt(topic, place).equals(compactionAt(now, place))) {
+                                throw ReadErrors.compacted(
+                                        new SegmentId(topic.name(), place.segment()));
+                            }
+                        });
+    }
+
+    private static Optional<Compacted> compactionAt(TopicMetadata topic, CursorPosition place) {
+        return topic.partFrom(Math.max(place.segment(), topic.firstSegment().number()))
+                .flatMap(part -> part.segment().compacted());
+    }
+
     private static CompletionStage<ReadResult> nothing(int segment, long offset, Stop stop) {
         return CompletableFuture.completedFuture(
                 new ReadResult(new CursorPosition(segment, offset), stop, 0));
@@ -124,7 +186,14 @@ public final class SegmentReader {
 
     private CompletionStage<ReadResult> readHere(
             StoredSegment segment, SegmentMetadata known, long offset, RecordSink sink) {
-        Runnable requireHeld = () -> requireHeld(segment);
+        // A former leader may have values whose tombstones the others have removed.
+        boolean needsLease =
+                known.state() == SegmentState.OPEN
+                        && segment.topic()
+                                .knownIn(metadata.view())
+                                .filter(TopicMetadata::mayBeCompacted)
+                                .isPresent();
+        Runnable requireHeld = () -> requireCurrent(segment, known, needsLease);
         return here(segment, known, () -> store.reads().read(segment, offset, sink, requireHeld))
                 .thenApply(result -> confirmed(segment, known, result));
     }
@@ -197,6 +266,8 @@ public final class SegmentReader {
             return CompletableFuture.completedFuture(0L);
         }
         StoredSegment segment = StoredSegment.find(view, id).orElseThrow();
+        // A node with a newer view may have merged later segments into this one.
+        long end = known.get().count().orElse(Long.MAX_VALUE);
         var request = new Command.PlaceIn(id.topic(), id.number(), epochMillis);
         return atFirstReplica(
                 view,
@@ -206,7 +277,7 @@ public final class SegmentReader {
                 () -> offsetHere(segment, known.get(), epochMillis),
                 (node, isLast) ->
                         askPeer(node, segment, request, false)
-                                .thenApply(reply -> ((Reply.Place) reply).offset()));
+                                .thenApply(reply -> Math.min(end, ((Reply.Place) reply).offset())));
     }
 
     private CompletionStage<Long> offsetHere(
@@ -261,7 +332,7 @@ public final class SegmentReader {
      * otherwise take the segment's end for that of the topic.
      */
     void requireLast(StoredSegment segment) {
-        if (segment.topic().segment(segment.number() + 1).knownIn(metadata.view()).isPresent()) {
+        if (following(metadata.view(), segment).isPresent()) {
             throw Reason.STALE_VIEW.refusal(
                     "%s was sealed during the read; try again".formatted(segment));
         }
@@ -338,6 +409,9 @@ public final class SegmentReader {
                 failure -> {
                     if (segment.isRemovedIn(metadata.view())) {
                         return CompletableFuture.failedStage(ReadErrors.notNow(segment.id()));
+                    }
+                    if (isCompactedIn(metadata.view(), segment)) {
+                        return CompletableFuture.failedStage(ReadErrors.compacted(segment.id()));
                     }
                     // After an Error, a sink may already have some entries.
                     return isLast || failure.getCause() instanceof Error

@@ -27,19 +27,24 @@ public final class TopicOffsets {
 
     private TopicOffsets() {}
 
-    /** The topic offset of a segment's first entry; empty if it is not known in this view. */
+    /**
+     * The topic offset of the place {@code (number, 0)}; empty if it is not known in this view. A
+     * number that compaction has dropped has the base of the next part.
+     */
     public static OptionalLong baseOf(TopicMetadata topic, int number) {
         return topic.isRemoved(number)
                 ? baseOfRemoved(topic, number)
-                : topic.segment(number)
-                        .map(SegmentMetadata::baseOffset)
-                        .orElse(OptionalLong.empty());
+                : topic.partFrom(number).map(SegmentPart::baseOffset).orElse(OptionalLong.empty());
     }
 
     /** The topic offset of a place; empty if it is not known in this view. */
     public static OptionalLong offsetOf(TopicMetadata topic, CursorPosition place) {
         OptionalLong base = baseOf(topic, place.segment());
-        return base.isPresent() ? OptionalLong.of(base.getAsLong() + place.offset()) : base;
+        long offset =
+                topic.partFrom(place.segment())
+                        .map(part -> part.offsetOf(place))
+                        .orElse(place.offset());
+        return base.isPresent() ? OptionalLong.of(base.getAsLong() + offset) : base;
     }
 
     /** The topic offset of the oldest entry that can be read. */
@@ -57,7 +62,7 @@ public final class TopicOffsets {
                 topic.segments().get(lastWithBaseUpTo(topic.segments(), topicOffset));
         long offset = topicOffset - segment.baseOffset().orElse(0);
         return segment.state() == SegmentState.OPEN || offset < segment.count().orElse(0)
-                ? Optional.of(new CursorPosition(segment.number(), offset))
+                ? Optional.of(segment.placeOf(offset))
                 : Optional.empty();
     }
 

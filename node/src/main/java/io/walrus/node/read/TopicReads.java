@@ -5,13 +5,14 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.ReadResult;
 import io.walrus.node.storage.ReadResult.Stop;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
-import java.util.Optional;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -19,7 +20,8 @@ import java.util.concurrent.CompletionStage;
  * Reads a topic in order across its segments. No cursor moves.
  *
  * <p>A read is tried once, and its caller accounts for the memory. {@link Refusals#of(Throwable)}
- * explains a failure. Any thread may call; nothing blocks.
+ * explains a failure. All places are those of the view that the caller passes. Any thread may call;
+ * nothing blocks.
  */
 public final class TopicReads {
 
@@ -31,27 +33,63 @@ public final class TopicReads {
 
     /**
      * Offers entries of one segment to a sink, starting with the first entry at or after a place.
-     * Removed entries and holes are passed. The read may stop before the sink is full.
+     * Removed entries and holes are passed. The read may stop before the sink is full. The sink
+     * gets the stored segment and its offsets, and the result has a place.
      *
      * @param topic decides which entries count as removed, and which segments the read may reach
      * @return fails with {@code GONE} at a missing segment, which may still return
      */
     public CompletionStage<ReadResult> read(
             TopicMetadata topic, CursorPosition place, RecordSink sink) {
-        return readFrom(topic, startOfRead(topic, place), sink);
+        return segments.confirm(topic, place)
+                .thenCompose(confirmed -> readFrom(topic, startOfRead(topic, place), sink));
     }
 
     /** Like {@link #read}, but returns copies of the entries. */
     public CompletionStage<ReadBatch> collect(
             TopicMetadata topic, CursorPosition place, EntryCollector collector) {
         CursorPosition from = startOfRead(topic, place);
-        return readFrom(topic, from, collector).thenApply(result -> collector.finish(from, result));
+        return segments.confirm(topic, place)
+                .thenCompose(confirmed -> readFrom(topic, from, collector.placedIn(topic)))
+                .thenApply(result -> collector.finish(from, result));
+    }
+
+    /**
+     * Like {@link #collect}, but returns only entries with the segment number of the place.
+     *
+     * @param isForwarded whether another node asks, for a segment that is not compacted in its view
+     */
+    public CompletionStage<ReadBatch> collectInPart(
+            TopicMetadata topic,
+            CursorPosition place,
+            boolean isForwarded,
+            EntryCollector collector) {
+        SegmentPart part = topic.partFrom(place.segment()).orElseThrow();
+        if (isForwarded && (part.number() != place.segment() || part.segment().generation() > 0)) {
+            return CompletableFuture.failedStage(
+                    ReadErrors.compacted(new SegmentId(topic.name(), place.segment())));
+        }
+        return segments.confirm(topic, place)
+                .thenCompose(
+                        confirmed ->
+                                readStored(topic, place, isForwarded, collector.placedIn(topic)))
+                .thenApply(result -> collector.finish(place, result))
+                .thenApply(
+                        batch ->
+                                batch.stop() == Stop.LOST
+                                                || batch.next().segment() == place.segment()
+                                        ? batch
+                                        : new ReadBatch(
+                                                place,
+                                                List.of(),
+                                                new long[0],
+                                                place,
+                                                Stop.END_OF_SEGMENT));
     }
 
     private CompletionStage<ReadResult> readFrom(
             TopicMetadata topic, CursorPosition from, RecordSink sink) {
-        StoredSegment segment = StoredSegment.of(topic, from.segment());
-        return segments.read(segment, from.offset(), false, sink)
+        return readStored(topic, from, false, sink)
                 .thenCompose(
                         result -> {
                             if (result.count() > 0
@@ -61,13 +99,37 @@ public final class TopicReads {
                             }
                             if (!result.next().equals(from)) {
                                 // The read has crossed only holes.
-                                return read(topic, result.next(), sink);
+                                return readFrom(topic, startOfRead(topic, result.next()), sink);
                             }
                             if (result.stop() == Stop.END_OF_SEGMENT) {
-                                segments.requireLast(segment);
+                                segments.requireLast(StoredSegment.of(topic, from.segment()));
                             }
                             return CompletableFuture.completedFuture(result);
                         });
+    }
+
+    /** Reads the stored segment of a place, and translates the offsets in both directions. */
+    private CompletionStage<ReadResult> readStored(
+            TopicMetadata topic, CursorPosition from, boolean isForwarded, RecordSink sink) {
+        SegmentPart part = topic.partFrom(from.segment()).orElse(null);
+        if (part == null) {
+            return segments.read(
+                    StoredSegment.of(topic, from.segment()), from.offset(), isForwarded, sink);
+        }
+        SegmentMetadata segment = part.segment();
+        StoredSegment stored = StoredSegment.of(topic, segment.number());
+        if (segment.generation() == 0) {
+            return segments.read(stored, part.offsetOf(from), isForwarded, sink);
+        }
+        return segments.read(stored, part.storedOffsetOf(from), isForwarded, sink)
+                .thenApply(
+                        result ->
+                                result.stop() == Stop.LOST
+                                        ? result
+                                        : new ReadResult(
+                                                segment.placeOf(result.next().offset()),
+                                                result.stop(),
+                                                result.count()));
     }
 
     /** Returns the batch, or throws {@code GONE} for a reader that must not pass lost entries. */
@@ -75,7 +137,11 @@ public final class TopicReads {
         if (batch.stop() != Stop.LOST) {
             return batch;
         }
-        int number = batch.next().segment() - 1;
+        int next = batch.next().segment();
+        int number =
+                topic.isMerged(next - 1)
+                        ? topic.segmentBefore(next).orElseThrow().number()
+                        : next - 1;
         // The segment may have been given up after the caller took its view of the topic.
         Loss loss = topic.segment(number).map(SegmentMetadata::loss).orElse(Loss.GIVEN_UP);
         throw new RefusedException(ReadErrors.givenUp(new SegmentId(topic.name(), number), loss));
@@ -109,8 +175,12 @@ public final class TopicReads {
      */
     public static CursorPosition skipSealedEnds(TopicMetadata topic, CursorPosition place) {
         CursorPosition at = place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place;
-        while (isSealedEnd(topic, at)) {
-            at = new CursorPosition(at.segment() + 1, 0);
+        SegmentPart part;
+        while ((part = topic.partFrom(at.segment()).orElse(null)) != null) {
+            if (!isSealedEnd(topic, part, at)) {
+                return part.number() == at.segment() ? at : new CursorPosition(part.number(), 0);
+            }
+            at = new CursorPosition(part.number() + 1, 0);
         }
         return at;
     }
@@ -124,20 +194,16 @@ public final class TopicReads {
     private static CursorPosition startOfRead(TopicMetadata topic, CursorPosition place) {
         CursorPosition next = skipSealedEnds(topic, place);
         int first = Math.max(place.segment(), topic.beginning().segment());
-        for (int number = first; number < next.segment(); number++) {
-            if (topic.segment(number).filter(TopicReads::isGivenUpUnsealed).isPresent()) {
-                return new CursorPosition(number, 0);
+        for (SegmentPart part : topic.partsBetween(first, next.segment())) {
+            if (isGivenUpUnsealed(part.segment())) {
+                return new CursorPosition(part.number(), 0);
             }
         }
         return next;
     }
 
-    private static boolean isSealedEnd(TopicMetadata topic, CursorPosition at) {
-        Optional<SegmentMetadata> segment = topic.segment(at.segment());
-        return segment.isPresent()
-                && segment.get().count().isPresent()
-                && (at.offset() >= segment.get().count().getAsLong()
-                        || segment.get().loss() == Loss.SKIPPED)
-                && topic.segment(at.segment() + 1).isPresent();
+    private static boolean isSealedEnd(TopicMetadata topic, SegmentPart part, CursorPosition at) {
+        return (part.endsBy(at) || part.segment().loss() == Loss.SKIPPED)
+                && part.number() < topic.lastSegment().number();
     }
 }

@@ -2,6 +2,7 @@ package io.walrus.node.storage;
 
 import io.walrus.metadata.SegmentMetadata;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * Receives the entries of a read, directly from the log if this node holds them.
@@ -11,13 +12,25 @@ import java.nio.ByteBuffer;
  */
 public interface RecordSink {
 
+    /** How far a sink follows a compacted segment from its first entry. */
+    enum Reach {
+        SEGMENT,
+        /** The entries share the segment number of their places. */
+        PART,
+        /** The entries are in one part, and have no hole between them. */
+        CONSECUTIVE;
+
+        /** The values in the order of their numbers in READGEN. */
+        public static final List<Reach> BY_CODE = List.of(SEGMENT, PART, CONSECUTIVE);
+    }
+
     /** Announces the segment that the following entries belong to. */
     default void startSegment(SegmentMetadata segment) {}
 
     /**
      * Offers the next entry.
      *
-     * @param offset the entry's offset in its segment
+     * @param offset the entry's offset in the stored segment, which may have several parts
      * @param stored the {@link EntryHeader} at the buffer's position, followed by the body up to
      *     its limit. It is valid only during the call, and must not be changed
      * @return false if the entry was not taken, which ends the read before it
@@ -31,6 +44,11 @@ public interface RecordSink {
 
     /** How many bytes to request if another node has the entries. It sends at least one entry. */
     int bytesWanted();
+
+    /** Keeps another node from sending entries that the sink would refuse. */
+    default Reach reach() {
+        return Reach.SEGMENT;
+    }
 
     /** Whether the sink ignores times, keys and headers, which the oldest release cannot send. */
     default boolean needsOnlyPayloads() {

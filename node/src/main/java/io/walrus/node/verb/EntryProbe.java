@@ -6,6 +6,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
@@ -101,7 +102,7 @@ public final class EntryProbe {
         if (topic.isRemoved(wait.segment())) {
             return done(Reply.ok());
         }
-        Optional<SegmentMetadata> known = topic.segment(wait.segment());
+        Optional<SegmentMetadata> known = topic.partFrom(wait.segment()).map(SegmentPart::segment);
         if (known.isEmpty()) {
             // A later segment has no entries for as long as the last one is open.
             return atEndOf(check, topic, topic.lastSegment(), Long.MAX_VALUE)
@@ -114,11 +115,15 @@ public final class EntryProbe {
         }
         SegmentMetadata segment = known.get();
         if (segment.isLost(metadata.view()) && segment.loss() != Loss.SKIPPED) {
-            return done(ReadErrors.lost(new SegmentId(topic.name(), wait.segment()), segment));
+            return done(ReadErrors.lost(new SegmentId(topic.name(), segment.number()), segment));
         }
         return segment.state() == SegmentState.SEALED
                 ? done(Reply.ok())
-                : atEndOf(check, topic, segment, wait.offset());
+                : atEndOf(
+                        check,
+                        topic,
+                        segment,
+                        segment.number() == wait.segment() ? wait.offset() : 0);
     }
 
     private CompletionStage<Reply> atEndOf(

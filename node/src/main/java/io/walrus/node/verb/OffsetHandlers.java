@@ -5,6 +5,7 @@ import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
@@ -75,11 +76,25 @@ final class OffsetHandlers {
                 });
     }
 
-    void offsetOf(TopicMetadata topic, RecordCommand.OffsetOf place, RoutedRequest request) {
+    void offsetOf(TopicMetadata topic, RecordCommand.OffsetOf asked, RoutedRequest request) {
+        var place = new CursorPosition(asked.segment(), asked.offset());
+        reads.confirm(topic, place)
+                .whenComplete(
+                        (confirmed, failure) -> {
+                            if (failure == null) {
+                                answerOffset(topic, place, request);
+                            } else {
+                                forwarder.refuse(request, failure);
+                            }
+                        });
+    }
+
+    private void answerOffset(TopicMetadata topic, CursorPosition place, RoutedRequest request) {
         OptionalLong base = TopicOffsets.baseOf(topic, place.segment());
         long countMax =
-                topic.segment(place.segment())
-                        .map(SegmentMetadata::count)
+                topic.partFrom(place.segment())
+                        .filter(part -> part.number() == place.segment())
+                        .map(SegmentPart::count)
                         .orElse(OptionalLong.empty())
                         .orElse(Long.MAX_VALUE - base.orElse(0));
         if (place.offset() > countMax) {
@@ -94,10 +109,12 @@ final class OffsetHandlers {
                                                     countMax,
                                                     place.offset())));
         } else if (base.isPresent()) {
-            request.answer().complete(ReplyCodecs.OFFSET, base.getAsLong() + place.offset());
+            request.answer()
+                    .complete(
+                            ReplyCodecs.OFFSET, TopicOffsets.offsetOf(topic, place).orElseThrow());
         } else if (topic.isRemoved(place.segment())) {
             request.answer().accept(ReadErrors.removed(topic, place.segment()));
-        } else if (topic.segment(place.segment()).isEmpty()) {
+        } else if (topic.partFrom(place.segment()).isEmpty()) {
             forwarder.answerUnknownSegment(request, StoredSegment.of(topic, place.segment()));
         } else {
             forwarder.refuse(request, TopicOffsets.unknown(metadata.view(), topic));

@@ -17,11 +17,13 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.ReadResult.Stop;
+import io.walrus.node.storage.RecordSink.Reach;
 import io.walrus.node.storage.SegmentReads;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -73,9 +75,7 @@ final class ReadHandlers {
 
     void readPlaced(TopicMetadata topic, PlacedRead read, RoutedRequest request) {
         var place = new CursorPosition(read.segment(), read.offset());
-        // A peer asks for one byte on behalf of a FETCH or GET. One entry is often in memory.
-        int entriesMax = read.maxBytes() == 1 ? 1 : Command.BATCH_ENTRIES_MAX;
-        var all = EntryCollector.of(EntryForm.PLACED, entriesMax, read.maxBytes());
+        var all = EntryCollector.of(EntryForm.PLACED, entriesMax(read.maxBytes()), read.maxBytes());
         read(
                 topic,
                 place,
@@ -87,6 +87,26 @@ final class ReadHandlers {
                                 next.offset(),
                                 topic.missedBetween(place, batch.start()),
                                 batch.entries()));
+    }
+
+    void readGeneration(TopicMetadata topic, GenerationCommand.Read read, RoutedRequest request) {
+        var segment = new StoredSegment(StoredTopic.of(topic), read.segment(), read.generation());
+        var sink =
+                EntryCollector.forPeer(
+                        entriesMax(read.maxBytes()),
+                        read.maxBytes(),
+                        Reach.BY_CODE.get(read.reach()));
+        forwarder.answer(
+                request,
+                segments.read(segment, read.offset(), true, sink.placedIn(topic)),
+                result ->
+                        new Reply.Batch(
+                                result.next().segment(), result.next().offset(), sink.entries()));
+    }
+
+    /** A peer asks for one byte on behalf of a FETCH or GET. One entry is often in memory. */
+    private static int entriesMax(int bytesMax) {
+        return bytesMax == 1 ? 1 : Command.BATCH_ENTRIES_MAX;
     }
 
     /** Reads one segment for another node; for a client it continues in the next segment. */
@@ -202,10 +222,11 @@ final class ReadHandlers {
         forwarder.inSegment(
                 request,
                 topic,
-                place.segment(),
+                topic.partFrom(place.segment())
+                        .map(part -> part.segment().number())
+                        .orElse(place.segment()),
                 segment ->
-                        segments.read(segment, place.offset(), request.isForwarded(), sink)
-                                .thenApply(result -> sink.finish(place, result))
+                        topics.collectInPart(topic, place, request.isForwarded(), sink)
                                 .thenApply(batch -> TopicReads.unlessLost(topic, batch))
                                 .thenApply(wording));
     }
@@ -308,7 +329,13 @@ final class ReadHandlers {
                 topic,
                 place.segment(),
                 segment ->
-                        segments.offsetAt(segment.id(), place.epochMillis(), request.isForwarded())
+                        segments.confirm(topic, new CursorPosition(segment.number(), 0))
+                                .thenCompose(
+                                        confirmed ->
+                                                segments.offsetAt(
+                                                        segment.id(),
+                                                        place.epochMillis(),
+                                                        request.isForwarded()))
                                 .thenApply(offset -> new Reply.Place(segment.number(), offset)));
     }
 }

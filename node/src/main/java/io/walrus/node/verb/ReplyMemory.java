@@ -9,6 +9,7 @@ import io.walrus.node.task.NodeMemory.Use;
 import io.walrus.node.task.Reservation;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
@@ -129,6 +130,8 @@ public final class ReplyMemory {
             return read.maxBytes();
         } else if (command instanceof PlacedRead read) {
             return read.maxBytes();
+        } else if (command instanceof GenerationCommand.Read read) {
+            return read.maxBytes();
         } else if (command instanceof BackupCommand.Dump dump) {
             return dump.maxBytes();
         } else if (command instanceof BackupCommand.DumpCompacted compacted) {
@@ -168,6 +171,14 @@ public final class ReplyMemory {
             return new RecordCommand.Read(read.topic(), read.segment(), read.offset(), bytes);
         } else if (command instanceof PlacedRead read) {
             return new PlacedRead(read.topic(), read.segment(), read.offset(), bytes);
+        } else if (command instanceof GenerationCommand.Read read) {
+            return new GenerationCommand.Read(
+                    read.topic(),
+                    read.segment(),
+                    read.generation(),
+                    read.offset(),
+                    bytes,
+                    read.reach());
         } else if (command instanceof GroupCommand.TakeRecords records) {
             return new GroupCommand.TakeRecords((GroupCommand.Take) limited(records.take(), bytes));
         } else if (command instanceof RecordCommand.Get get) {

@@ -115,6 +115,7 @@ public final class RequestHandlers {
         on(TimestampCommand.class, new TimestampHandler(store.reads(), reads)::lookUp);
         on(RecordCommand.Read.class, places::readRecords);
         on(PlacedRead.class, places::readPlaced);
+        on(GenerationCommand.Read.class, places::readGeneration);
 
         var offsets = new OffsetHandlers(forwarder, metadata, reads);
         on(RecordCommand.Locate.class, offsets::locate);
