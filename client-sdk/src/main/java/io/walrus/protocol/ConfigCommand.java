@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
  * are Kafka's topic configs of the same names, and those that the request omits stay as they are.
  *
  * <p>The policy {@code compact} turns compaction on, even for a topic that was given that policy by
- * a release which kept every record. A retention rule of the topic's own continues to apply, and
- * the policy then becomes {@code compact,delete}. The cluster's rule no longer applies.
+ * a release which kept every record. The topic's own retention limits continue to apply, and the
+ * policy then becomes {@code compact,delete}. The cluster's rule no longer applies.
  *
  * @param settings at least one name and its value; an empty value restores the default
  */

@@ -55,10 +55,9 @@ public final class SettingsChange {
         boolean optsIn = TopicSettings.isCompacted(edits);
         if (optsIn && TopicSettings.isCompacted(topic.settings())) {
             wanted.put(CLEANUP_POLICY, topic.settings().get(CLEANUP_POLICY));
-        } else if (optsIn
-                && rule.filter(own -> !own.equals(RetentionRule.EVERYTHING)).isPresent()) {
+        } else if (optsIn && rule.filter(RetentionRule::isLimited).isPresent()) {
             wanted.put(CLEANUP_POLICY, "compact,delete");
-        } else if (optsIn) {
+        } else if (optsIn && rule.isEmpty()) {
             // The cluster's rule would remove the only record of a key that is rarely written.
             rule = Optional.of(RetentionRule.EVERYTHING);
         }

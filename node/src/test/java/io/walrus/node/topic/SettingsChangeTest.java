@@ -66,6 +66,17 @@ class SettingsChangeTest {
     }
 
     @Test
+    void keepingUnreadEntriesDoesNotMakeACompactedTopicDeleteTheReadOnes() {
+        var unread = new RetentionRule(0, 0, 0, true);
+        store(Map.of(), unread);
+
+        edit(COMPACT);
+
+        assertThat(topic().settings()).containsEntry(POLICY, "compact");
+        assertThat(topic().retention()).contains(unread);
+    }
+
+    @Test
     void nativeCompactionLeavesTheClustersRule() {
         store(Map.of(), ONE_DAY);
         apply(List.of(new MetadataCommand.SetRetention("t", topic().id(), Optional.empty())));
