@@ -71,7 +71,7 @@ final class StorageOptions {
             paramLabel = "TIME",
             converter = MillisConverter.class,
             description =
-                    "Seal a segment at this age. Only sealed ones are compressed and compacted.")
+                    "Seal a segment at this age. Only sealed ones are compressed and compacted. Default: 7d if compacted, otherwise unlimited.")
     private @Nullable Long segmentMillis;
 
     @Option(names = "--compress", description = "Compress sealed segments. This is the default.")

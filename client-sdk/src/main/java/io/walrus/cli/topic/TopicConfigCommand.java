@@ -59,10 +59,13 @@ final class TopicConfigCommand implements Runnable {
         JsonObject set = state.getJsonObject("settings", new JsonObject());
         boolean isCompressed =
                 !"uncompressed".equals(set.getString(ConfigCommand.COMPRESSION_TYPE));
+        boolean isCompacted = StorageOptions.isCompacted(state);
         TextTable table = new TextTable().words("OPTION").words("VALUE");
         table.row("compress", isCompressed ? "on" : "off");
-        table.row("segment-age", time(set, ConfigCommand.SEGMENT_MILLIS, "default"));
-        table.row("compact", StorageOptions.isCompacted(state) ? "on" : "off");
+        table.row(
+                "segment-age",
+                time(set, ConfigCommand.SEGMENT_MILLIS, isCompacted ? "7d" : "unlimited"));
+        table.row("compact", isCompacted ? "on" : "off");
         table.row("min-compaction-lag", time(set, ConfigCommand.COMPACTION_LAG_MILLIS_MIN, "0s"));
         table.row(
                 "max-compaction-lag",

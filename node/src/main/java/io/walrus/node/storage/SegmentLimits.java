@@ -23,7 +23,7 @@ public record SegmentLimits(long bytesMax, long ageMillisMax) {
     public static final int SEGMENTS_MAX = 256;
 
     /** Kafka's default for {@code segment.ms}, which only a compacted topic needs. */
-    private static final long COMPACTED_AGE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(7);
+    public static final long COMPACTED_AGE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(7);
 
     static final SegmentLimits NONE = new SegmentLimits(0, Long.MAX_VALUE);
 

@@ -139,7 +139,7 @@ final class TopicConfigs {
         String whileFew =
                 " It applies while the partition has fewer than "
                         + SegmentLimits.SEGMENTS_MAX
-                        + " segments.";
+                        + " uncompacted segments.";
         applied(
                 TopicSettings.SEGMENT_BYTES,
                 INT,
@@ -151,7 +151,7 @@ final class TopicConfigs {
                 LONG,
                 Long.MAX_VALUE,
                 atLeast(1),
-                "The age at which the next append rolls a segment over." + whileFew);
+                "The age at which a segment is rolled over." + whileFew);
         applied(
                 TopicSettings.SEGMENT_JITTER_MILLIS,
                 LONG,
@@ -484,6 +484,11 @@ final class TopicConfigs {
                         configOf(rule.ageMillis()),
                         RETENTION_BYTES,
                         configOf(rule.bytes()),
+                        TopicSettings.SEGMENT_MILLIS,
+                        Long.toString(
+                                TopicSettings.isCompacted(set)
+                                        ? SegmentLimits.COMPACTED_AGE_MILLIS_DEFAULT
+                                        : Long.MAX_VALUE),
                         TopicSettings.IN_SYNC_REPLICAS_MIN,
                         Integer.toString(replicas / 2 + 1));
         List<ConfigValue> values = new ArrayList<>();

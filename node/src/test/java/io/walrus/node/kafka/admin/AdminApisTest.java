@@ -331,6 +331,7 @@ class AdminApisTest {
 
         await(CLUSTER.walrus().register("native", new TopicOptions().setCompacted(true)));
         assertThat(configOf("native").get("cleanup.policy").value()).isEqualTo("compact");
+        assertThat(configOf("native").get("segment.ms").value()).isEqualTo("604800000");
     }
 
     @Test
