@@ -2,6 +2,7 @@ package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import java.util.List;
@@ -63,7 +64,9 @@ record Outages(ClusterMetadata view, Set<Integer> live, boolean hasMetadataLeade
     Optional<String> inSegment(String storedName, int number) {
         Optional<SegmentMetadata> sealed =
                 view.topic(storedName)
-                        .flatMap(partition -> partition.segment(number))
+                        .flatMap(partition -> partition.partFrom(number))
+                        .filter(part -> part.number() == number)
+                        .map(SegmentPart::segment)
                         .filter(segment -> segment.state() == SegmentState.SEALED);
         if (sealed.isEmpty() || !hasMetadataLeader) {
             return atLeader(storedName);
@@ -71,7 +74,8 @@ record Outages(ClusterMetadata view, Set<Integer> live, boolean hasMetadataLeade
         List<Integer> holders = sealed.get().holders(view);
         return holders.isEmpty() || holders.stream().anyMatch(live::contains)
                 ? Optional.empty()
-                : Optional.of("segment %d is only on %s".formatted(number, down(holders)));
+                : Optional.of(
+                        "segment %d is only on %s".formatted(sealed.get().number(), down(holders)));
     }
 
     private String down(List<Integer> nodes) {
