@@ -125,6 +125,10 @@ public enum HealthCode {
             Severity.RISK,
             "On node {node}, requests are waiting for memory",
             "Slow down the clients, or raise the option memoryBytesMax"),
+    COMPACTION_STALLED(
+            Severity.RISK,
+            "On node {node}, the compaction of {N partition} cannot finish",
+            "No record is lost, and the work resumes once the cause is fixed"),
     RESTORE_UNFINISHED(
             Severity.RISK,
             "A restore from a backup is unfinished",

@@ -16,12 +16,16 @@ import io.walrus.node.observe.Verdict;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.topic.NewTopic;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.HealthStatus;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.TopicRecord;
 import io.walrus.wal.sim.DiskCall;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -145,6 +149,40 @@ final class ScriptedHealthTest {
                     follower.kill();
                     follower.start();
                     time.runFor(8_000);
+                });
+    }
+
+    @Test
+    void compactionThatCannotFinishNamesItsPartition() {
+        run(
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
+                    Buffer record = RecordFormat.encode(TopicRecord.of("key", "value"));
+                    script.clients.insist(
+                            new RecordCommand.Append(TOPIC, 0, 0, 0, List.of(record, record)));
+                    List<Node> holders =
+                            script.replicas().stream()
+                                    .map(one -> one.running().orElseThrow())
+                                    .toList();
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    time.runFor(2_000);
+                    holders.subList(1, 3).forEach(node -> node.setDiskHangs(true));
+                    script.clients.insist(
+                            new ConfigCommand(TOPIC, Map.of("cleanup.policy", "compact")));
+                    time.runFor(30_000);
+                    assertThat(holders.get(0).health().verdict())
+                            .matches(verdict -> !verdict.has(HealthCode.COMPACTION_STALLED));
+
+                    time.runFor(100_000);
+
+                    assertThat(
+                                    message(
+                                            holders.get(1).health().verdict(),
+                                            HealthCode.COMPACTION_STALLED))
+                            .contains("the compaction of 1 partition cannot finish (orders: ");
+                    holders.forEach(node -> node.setDiskHangs(false));
+                    time.runFor(40_000);
                 });
     }
 

@@ -54,7 +54,12 @@ public final class Cleaner {
 
     /** The attempts that have failed in a row. The times are monotonic. */
     private record Failing(
-            long sinceMillis, long retryMillis, long pauseMillis, String cause, FailureLog log) {}
+            long sinceMillis, long retryMillis, long pauseMillis, String cause, FailureLog log) {
+
+        Failing(String partition, long sinceMillis) {
+            this(sinceMillis, 0, 0, "", new FailureLog(() -> "compacting " + partition));
+        }
+    }
 
     private final CleanerNode node;
     private final CleanerOptions options;
@@ -293,9 +298,13 @@ public final class Cleaner {
         finished =
                 finished.plus(pass.report())
                         .plus(new CleanerReport(isComplete ? 1 : 0, isComplete ? 0 : 1, 0, 0));
-        Failing before = isComplete ? failing.remove(pass.topic().name()) : null;
-        if (before != null) {
-            before.log().succeeded();
+        String name = pass.topic().name();
+        if (isComplete) {
+            Optional.ofNullable(failing.remove(name)).ifPresent(before -> before.log().succeeded());
+        } else {
+            // A pass that timed out was already stuck, and must not look healthy during its retry.
+            failing.putIfAbsent(
+                    name, new Failing(name, clock.monotonicMillis() - pass.idleMillis()));
         }
     }
 
@@ -307,10 +316,7 @@ public final class Cleaner {
         }
         long now = clock.monotonicMillis();
         String cause = Refusals.of(failure).message();
-        Failing before =
-                failing.getOrDefault(
-                        name,
-                        new Failing(now, 0, 0, "", new FailureLog(() -> "compacting " + name)));
+        Failing before = failing.getOrDefault(name, new Failing(name, now));
         long pause =
                 Math.min(RETRY_MILLIS_MAX, Math.max(RETRY_MILLIS_MIN, 2 * before.pauseMillis()));
         failing.put(

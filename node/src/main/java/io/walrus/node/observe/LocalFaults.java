@@ -30,7 +30,14 @@ final class LocalFaults {
         add(faults, HealthCode.ENTRIES_UNREADABLE, node, only(damage, true));
         add(faults, HealthCode.REPLICAS_DAMAGED, node, only(damage, false));
         add(faults, HealthCode.REQUESTS_FAILING, node, plane.failingRequests().stuck());
+        add(faults, HealthCode.COMPACTION_STALLED, node, named(plane.cleaner().stuck()));
         return faults;
+    }
+
+    private static List<TopicFailure> named(List<TopicFailure> failures) {
+        return failures.stream()
+                .map(one -> new TopicFailure(one.topic(), one.topic() + ": " + one.cause(), false))
+                .toList();
     }
 
     private static HealthCode codeOf(WriteFault fault) {

@@ -95,6 +95,12 @@ enum MetricName {
             "Segments left alone because they do not compress"),
     COMPRESSION_FAILURES(
             "compression.failures", Type.COUNTER, "", "Failed attempts to compress a segment"),
+    COMPACTION_PASSES("compaction.passes", Type.COUNTER, "", "Completed passes over a partition"),
+    COMPACTION_FAILURES("compaction.failures", Type.COUNTER, "", "Failed passes"),
+    COMPACTION_REMOVED(
+            "compaction.removed.records", Type.COUNTER, "", "Records that compaction removed"),
+    COMPACTION_READ(
+            "compaction.read", Type.COUNTER, "bytes", "Uncompressed data that compaction read"),
     DISK_FREE(
             "disk.free",
             Type.GAUGE,

@@ -122,6 +122,7 @@ public final class NodeMetrics implements StorageObserver {
         registerHealth();
         registerLog();
         registerCompression();
+        registerCompaction();
         registerCluster();
         registerReplicas();
         registerRebalancing();
@@ -176,6 +177,13 @@ public final class NodeMetrics implements StorageObserver {
         count(MetricName.COMPRESSION_OUTPUT, node -> node.packing().storedBytes());
         count(MetricName.COMPRESSION_SKIPPED, node -> node.packing().incompressibleSegments());
         count(MetricName.COMPRESSION_FAILURES, node -> node.packing().failures());
+    }
+
+    private void registerCompaction() {
+        count(MetricName.COMPACTION_PASSES, node -> node.compaction().passes());
+        count(MetricName.COMPACTION_FAILURES, node -> node.compaction().failedPasses());
+        count(MetricName.COMPACTION_REMOVED, node -> node.compaction().removedRecords());
+        count(MetricName.COMPACTION_READ, node -> node.compaction().readBytes());
     }
 
     private static long savedBytes(NodeStatus node) {

@@ -5,6 +5,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.node.compaction.CleanerReport;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.storage.PackReport;
 import io.walrus.node.storage.SegmentCopy;
@@ -85,6 +86,11 @@ public interface NodeStatus {
     /** What this node has compressed since it started. */
     default PackReport packing() {
         return new PackReport(0, 0, 0, 0, 0, 0);
+    }
+
+    /** What this node has compacted since it started. */
+    default CleanerReport compaction() {
+        return new CleanerReport(0, 0, 0, 0);
     }
 
     /** The disk usage of each member, as of its last report to this node. */

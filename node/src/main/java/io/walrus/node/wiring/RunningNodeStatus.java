@@ -8,6 +8,7 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.NodeOptions;
+import io.walrus.node.compaction.CleanerReport;
 import io.walrus.node.group.GroupReport;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.DiskForecast;
@@ -227,6 +228,13 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
         return wiring.dataPlane()
                 .map(DataPlaneWiring::packing)
                 .orElseGet(NodeStatus.super::packing);
+    }
+
+    @Override
+    public CleanerReport compaction() {
+        return wiring.dataPlane()
+                .map(plane -> plane.cleaner().report())
+                .orElseGet(NodeStatus.super::compaction);
     }
 
     @Override
