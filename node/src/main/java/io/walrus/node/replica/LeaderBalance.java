@@ -189,7 +189,7 @@ final class LeaderBalance {
 
     /** Returns the time of the last append to the previous segment, or 0 if it is unknown. */
     private static long arrivalMillis(TopicMetadata topic) {
-        return topic.segment(topic.lastSegment().number() - 1)
+        return topic.segmentBefore(topic.lastSegment().number())
                 .flatMap(SegmentMetadata::size)
                 .map(SegmentSize::newestMillis)
                 .orElse(0L);
