@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.EntryHeader;
@@ -109,7 +110,7 @@ final class ScriptedCleanerTest {
     @Test
     void retentionRemovesMergedSegmentsOfATopicThatKeepsGrowing() {
         run(
-                Map.of("cleanup.policy", "compact,delete", LAG_MAX, "1000"),
+                Map.of(LAG_MAX, "1000"),
                 script -> {
                     script.clients.insist(
                             new Command.Keep(
@@ -147,10 +148,54 @@ final class ScriptedCleanerTest {
                         assertThat(isRunning(script)).isFalse();
                         assertThat(topic(script).firstSegment().records()).isEqualTo(1);
                         cleaner.start();
-                        new Convergence(script.cluster).await();
+                        time.runFor(15_000);
                         assertThat(stored(script)).containsExactly((2 * round + 1) + " a=" + round);
                     }
                     assertThat(interrupted).isPositive();
+                });
+    }
+
+    @Test
+    void passContinuesWhenItsOldestSegmentIsRemoved() {
+        run(
+                Map.of(),
+                script -> {
+                    pause(script, 60_000);
+                    for (int i = 0; i < 12; i++) {
+                        put(script, "a=" + i, "b=" + i);
+                        roll(script);
+                    }
+                    int cleaner = script.segment(1).replicas().get(0);
+                    int kept = 2;
+                    while (script.segment(kept).replicas().get(0) == cleaner) {
+                        kept++;
+                    }
+                    pause(script, 0);
+                    while (!isRunning(script)) {
+                        time.runFor(1);
+                    }
+                    script.cluster
+                            .consensus
+                            .leader()
+                            .orElseThrow()
+                            .propose(
+                                    new MetadataCommand.RemoveSegments(
+                                            TOPIC,
+                                            topic(script).id(),
+                                            kept,
+                                            script.cluster
+                                                    .consensus
+                                                    .state()
+                                                    .retentionOf(topic(script))));
+                    time.runFor(1);
+                    // A pause of no length makes each node check the partition.
+                    pause(script, 0);
+                    script.cluster.serving().forEach(one -> one.plane().cleaner().ticker().tick());
+                    time.runFor(5_000);
+
+                    assertThat(stored(script)).containsExactly("22 a=11", "23 b=11");
+                    assertThat(topic(script).firstSegment().number()).isEqualTo(kept);
+                    assertThat(topic(script).firstSegment().generation()).isEqualTo(1);
                 });
     }
 

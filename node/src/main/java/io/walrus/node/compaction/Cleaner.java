@@ -10,6 +10,7 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.replica.Throttle;
 import io.walrus.node.retention.DueTopics;
+import io.walrus.node.retention.FutureDates;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
@@ -25,7 +26,6 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,12 +42,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Cleaner {
 
-    /** Readers do not report their moves, so a pass that waits for them has to ask again. */
-    private static final long POLL_MILLIS = 5_000;
-
     private static final long RETRY_MILLIS_MIN = 500;
     private static final long RETRY_MILLIS_MAX = 30_000;
     private static final long STUCK_MILLIS = 60_000;
+
+    /** Another node's pass is given this long, plus the time for its bytes at a slow rate. */
+    private static final long PATIENCE_MILLIS = 10_000;
+
+    private static final long PATIENCE_BYTES_PER_MILLI = 8 << 10;
 
     private static final CompletionStage<Long> AFTER_A_CHANGE =
             CompletableFuture.completedStage(Long.MAX_VALUE);
@@ -61,10 +63,17 @@ public final class Cleaner {
         }
     }
 
+    /**
+     * A running pass, with the partition's cleaner and the monotonic time when it was first seen.
+     */
+    private record SeenPass(long generation, int cleaner, long sinceMillis) {}
+
     private final CleanerNode node;
     private final CleanerOptions options;
     private final ClusterClock clock;
     private final Throttle throttle;
+    private final FutureDates futureDates;
+    private final Map<String, SeenPass> seenPasses = new ConcurrentHashMap<>();
     private final DueTopics due = new DueTopics();
     private final Ticker ticker = new Ticker(this::tick);
     private final SerialTask rounds = new SerialTask(this::checkNext);
@@ -89,12 +98,14 @@ public final class Cleaner {
         this.options = options;
         this.clock = node.store().clock();
         this.throttle = new Throttle(node.scheduler(), options.bytesPerSecond());
+        this.futureDates = new FutureDates(clock);
     }
 
     /** Has the next tick check the changed partitions that are compacted. */
     public void onChange(ViewChange change) {
         ClusterMetadata view = node.metadata().view();
         for (String name : change.topics().orElseGet(() -> view.topics().keySet())) {
+            seenPasses.compute(name, (same, before) -> passOf(view, name, before));
             if (view.topic(name).filter(topic -> isEnabled(topic) || hasPass(topic)).isPresent()) {
                 due.add(name);
                 ticker.request();
@@ -105,9 +116,25 @@ public final class Cleaner {
         }
     }
 
+    private @Nullable SeenPass passOf(
+            ClusterMetadata view, String name, @Nullable SeenPass before) {
+        TopicMetadata topic = view.topic(name).filter(Cleaner::hasPass).orElse(null);
+        if (topic == null) {
+            return null;
+        }
+        long generation = topic.compaction().orElseThrow().generation();
+        return before != null && before.generation() == generation
+                ? before
+                : new SeenPass(
+                        generation,
+                        cleanerOf(view, topic, node.liveNodes().get()),
+                        clock.monotonicMillis());
+    }
+
     /** Call it periodically, because nodes go down and return without a change of the metadata. */
     public void monitor() {
         paused.values().removeIf(until -> until <= clock.monotonicMillis());
+        futureDates.keepOnly(node.metadata().view());
         Set<Integer> live = node.liveNodes().get();
         if (!live.equals(knownLive)) {
             knownLive = Set.copyOf(live);
@@ -205,8 +232,12 @@ public final class Cleaner {
     private CompletionStage<Long> check(String name) {
         ClusterMetadata view = node.metadata().view();
         Set<Integer> live = node.liveNodes().get();
+        if (!live.equals(knownLive)) {
+            // A node may be back before the next monitor(), which must notice that all the same.
+            knownLive = Set.of();
+        }
         TopicMetadata topic = view.topic(name).orElse(null);
-        if (topic == null || !isCleanedHere(view, topic, live)) {
+        if (topic == null || cleanerOf(view, topic, live) != node.self().nodeId()) {
             failing.remove(name);
             return AFTER_A_CHANGE;
         }
@@ -215,10 +246,7 @@ public final class Cleaner {
             return in(waitMillis);
         }
         if (hasPass(topic)) {
-            // Its cleaner has failed, or no longer is the cleaner.
-            long generation = topic.compaction().orElseThrow().generation();
-            return CompactionPass.abandon(node, StoredTopic.of(topic), generation)
-                    .thenCompose(ended -> AFTER_A_CHANGE);
+            return takeOver(topic, live);
         }
         if (!isEnabled(topic)) {
             return AFTER_A_CHANGE;
@@ -230,6 +258,30 @@ public final class Cleaner {
         return sizesOf(topic)
                 .thenApply(sizes -> CompactionPlan.of(factsOf(view, topic, live, sizes)))
                 .thenCompose(plan -> plan.isDue() ? prepare(plan) : rest(plan));
+    }
+
+    /**
+     * Ends a pass that this node is not running. The role also moves when retention removes the
+     * oldest segment, so a live predecessor may finish first.
+     */
+    private CompletionStage<Long> takeOver(TopicMetadata topic, Set<Integer> live) {
+        long generation = topic.compaction().orElseThrow().generation();
+        SeenPass seen = seenPasses.get(topic.name());
+        if (seen != null
+                && seen.cleaner() != node.self().nodeId()
+                && live.contains(seen.cleaner())) {
+            long bytes =
+                    topic.segments().stream()
+                            .mapToLong(one -> one.size().map(SegmentSize::bytes).orElse(0L))
+                            .sum();
+            long endMillis =
+                    seen.sinceMillis() + PATIENCE_MILLIS + bytes / PATIENCE_BYTES_PER_MILLI;
+            if (endMillis > clock.monotonicMillis()) {
+                return in(endMillis - clock.monotonicMillis());
+            }
+        }
+        return CompactionPass.abandon(node, StoredTopic.of(topic), generation)
+                .thenCompose(ended -> AFTER_A_CHANGE);
     }
 
     private CompletionStage<Long> rest(CompactionPlan plan) {
@@ -251,7 +303,9 @@ public final class Cleaner {
                         ready ->
                                 ready.isDue()
                                         ? run(ready)
-                                        : rest(ready).thenCompose(later -> in(POLL_MILLIS)));
+                                        : rest(ready)
+                                                .thenCompose(
+                                                        later -> in(CompactionPlan.POLL_MILLIS)));
     }
 
     private CompletionStage<CompactionPlan> saveProducers(CompactionPlan plan) {
@@ -353,7 +407,7 @@ public final class Cleaner {
         return new CompactionPlan.Facts(
                 topic,
                 view.retentionOf(topic),
-                sizes,
+                futureDates.corrected(topic, sizes),
                 segment -> !segment.liveHolders(view, live).isEmpty(),
                 segment -> !segment.isGivenUp() && !mayHaveUncountedEntries(view, segment),
                 options.mergedBytesMax(),
@@ -365,13 +419,14 @@ public final class Cleaner {
         return segment.isSealedEmpty() && segment.size().isEmpty() && segment.isLeaderLost(view);
     }
 
-    private boolean isCleanedHere(ClusterMetadata view, TopicMetadata topic, Set<Integer> live) {
+    /** Returns 0 if no holder is live. */
+    private static int cleanerOf(ClusterMetadata view, TopicMetadata topic, Set<Integer> live) {
         return topic.segments().stream()
                 .map(segment -> segment.liveHolders(view, live))
                 .filter(holders -> !holders.isEmpty())
                 .findFirst()
                 .map(holders -> holders.get(0))
-                .equals(Optional.of(node.self().nodeId()));
+                .orElse(0);
     }
 
     private boolean isEnabled(TopicMetadata topic) {

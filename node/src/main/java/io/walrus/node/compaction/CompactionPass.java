@@ -76,8 +76,7 @@ final class CompactionPass {
         this.plan = plan;
         this.topic = StoredTopic.of(plan.facts().topic());
         this.generation = plan.facts().passes().generation() + 1;
-        this.scanner =
-                new SegmentScanner(topic, node.reader(), node.store(), throttle, this::afterStep);
+        this.scanner = new SegmentScanner(topic, node, throttle, this::afterStep);
         this.memory = node.memory().newReservation();
         this.workingBytes =
                 Math.max(WORKING_BYTES_MIN, node.memory().limitBytes() / 4 * 3 - BUFFER_BYTES);
@@ -133,9 +132,10 @@ final class CompactionPass {
     private void requireSameLosses() {
         TopicMetadata now = current();
         for (SegmentMetadata planned : plan.segments()) {
-            if (now.segment(planned.number())
-                    .filter(one -> one.isGivenUp() == planned.isGivenUp())
-                    .isEmpty()) {
+            if (!now.isRemoved(planned.number())
+                    && now.segment(planned.number())
+                            .filter(one -> one.isGivenUp() == planned.isGivenUp())
+                            .isEmpty()) {
                 throw Reason.STALE_VIEW.refusal("segment " + planned.number() + " has changed");
             }
         }
@@ -179,7 +179,28 @@ final class CompactionPass {
         return obsolete.mark(scanner, hash, map, bytes -> memory.resize(fixedBytes + bytes));
     }
 
+    /** Retention may remove segments more often than a pass can finish, so it must not end one. */
     private CompletionStage<Void> rewrite(List<Input> run, ObsoleteRecords obsolete) {
+        return scanner.repeat(
+                () -> {
+                    List<Input> left =
+                            run.stream()
+                                    .dropWhile(one -> scanner.isRemoved(one.segment()))
+                                    .toList();
+                    if (left.stream().allMatch(one -> one.segment().isSealedEmpty())) {
+                        return CompletableFuture.completedStage(false);
+                    }
+                    return replace(left, obsolete)
+                            .thenApply(published -> false)
+                            .exceptionallyCompose(
+                                    failure ->
+                                            scanner.isRemoved(left.get(0).segment())
+                                                    ? CompletableFuture.completedStage(true)
+                                                    : CompletableFuture.failedStage(failure));
+                });
+    }
+
+    private CompletionStage<Void> replace(List<Input> run, ObsoleteRecords obsolete) {
         requireRoomFor(run);
         List<SegmentMetadata> inputs = run.stream().map(Input::segment).toList();
         long count = inputs.stream().mapToLong(input -> input.count().orElseThrow()).sum();

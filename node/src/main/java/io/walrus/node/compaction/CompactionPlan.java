@@ -41,6 +41,9 @@ record CompactionPlan(
     /** A pass that only merges must save at least this many segments. */
     static final int SURPLUS_SEGMENTS_MIN = 16;
 
+    /** How often to check something that changes without notice, such as a reader's position. */
+    static final long POLL_MILLIS = 5_000;
+
     private static final double DIRTY_RATIO_DEFAULT = 0.5;
 
     /**
@@ -76,7 +79,10 @@ record CompactionPlan(
         }
     }
 
-    /** Plans as if no reader or producer held compaction back. */
+    /**
+     * Sets the upper bound of what may be compacted, and plans as if no reader or producer held
+     * compaction back.
+     */
     static CompactionPlan of(Facts facts) {
         List<SegmentMetadata> all = facts.topic().segments();
         List<SegmentMetadata> available =
@@ -84,6 +90,12 @@ record CompactionPlan(
                         .limit(all.size() - 1)
                         .takeWhile(segment -> isAvailable(facts, segment))
                         .toList();
+        SegmentMetadata next = all.get(available.size());
+        // A holder that has not reported the size may do so without any change of the metadata.
+        boolean lacksSize =
+                available.size() < all.size() - 1
+                        && next.endOffset().isPresent()
+                        && facts.isReadable().test(next);
         long lag = facts.setting(TopicSettings.COMPACTION_LAG_MILLIS_MIN, 0);
         for (int at = 0; at < available.size() && lag > 0; at++) {
             long oldEnough = after(facts.size(available.get(at)).newestMillis(), lag);
@@ -91,7 +103,7 @@ record CompactionPlan(
                 return over(facts, available.subList(0, at), oldEnough);
             }
         }
-        return over(facts, available, Long.MAX_VALUE);
+        return over(facts, available, lacksSize ? facts.nowMillis() + POLL_MILLIS : Long.MAX_VALUE);
     }
 
     /** Leaves out the segments that one of these readers has not finished. */
@@ -160,11 +172,9 @@ record CompactionPlan(
                 facts, work, segments, tombstoneOffset, Math.min(dueMillis, nextMillis));
     }
 
-    /** A date from a wrong clock must not postpone the pass by more than the lag. */
     private static long overdueMillis(Facts facts, SegmentMetadata dirty) {
         long lag = facts.setting(TopicSettings.COMPACTION_LAG_MILLIS_MAX, Long.MAX_VALUE);
-        long oldest = facts.size(dirty).oldestMillis();
-        return oldest - facts.nowMillis() > lag ? 0 : after(oldest, lag);
+        return after(facts.size(dirty).oldestMillis(), lag);
     }
 
     /** When all tombstones of a segment will have expired, so that a pass is certain to help. */

@@ -72,7 +72,7 @@ final class KeyMap {
     boolean nextSlice() {
         long width = sliceEnd - sliceStart;
         sliceStart = sliceEnd;
-        sliceEnd = Math.min(SLICES_END, sliceStart + (size < keysMax / 2 ? 2 * width : width));
+        sliceEnd = Math.min(SLICES_END, sliceStart + (2L * size < keysMax ? 2 * width : width));
         clear();
         return sliceStart < SLICES_END;
     }

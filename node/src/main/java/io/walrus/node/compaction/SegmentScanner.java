@@ -1,13 +1,11 @@
 package io.walrus.node.compaction;
 
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.node.read.SegmentReader;
 import io.walrus.node.replica.Throttle;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.EntryHeader;
 import io.walrus.node.storage.ReadResult;
 import io.walrus.node.storage.RecordSink;
-import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.RecordFormat;
@@ -53,30 +51,37 @@ final class SegmentScanner {
     }
 
     private final StoredTopic topic;
-    private final SegmentReader reader;
-    private final SegmentStore store;
+    private final CleanerNode node;
     private final Throttle throttle;
     private final LongConsumer afterStep;
 
     /**
      * @param afterStep gets the bytes that a step has read, and throws to end the scan
      */
-    SegmentScanner(
-            StoredTopic topic,
-            SegmentReader reader,
-            SegmentStore store,
-            Throttle throttle,
-            LongConsumer afterStep) {
+    SegmentScanner(StoredTopic topic, CleanerNode node, Throttle throttle, LongConsumer afterStep) {
         this.topic = topic;
-        this.reader = reader;
-        this.store = store;
+        this.node = node;
         this.throttle = throttle;
         this.afterStep = afterStep;
     }
 
-    /** Fails unless the segment has exactly the number of entries that the metadata states. */
+    /**
+     * Fails unless the segment has exactly the number of entries that the metadata states. A
+     * segment that retention removes just ends early, since all records before it are gone too.
+     */
     CompletionStage<Void> scan(SegmentMetadata segment, Batch batch) {
-        return segment.isGivenUp() ? DONE : repeat(new Scan(segment, batch)::step);
+        return segment.isGivenUp()
+                ? DONE
+                : repeat(new Scan(segment, batch)::step)
+                        .exceptionallyCompose(
+                                failure ->
+                                        isRemoved(segment)
+                                                ? DONE
+                                                : CompletableFuture.failedStage(failure));
+    }
+
+    boolean isRemoved(SegmentMetadata segment) {
+        return topic.segment(segment.number()).isRemovedIn(node.metadata().view());
     }
 
     /** Runs an action for one item after the other, until one fails. */
@@ -99,7 +104,7 @@ final class SegmentScanner {
 
     private void repeat(Supplier<CompletionStage<Boolean>> step, CompletableFuture<Void> done) {
         var unused =
-                DONE.thenCompose(start -> store.onWorker(step))
+                DONE.thenCompose(start -> node.store().onWorker(step))
                         .thenCompose(Function.identity())
                         .whenComplete(
                                 (hasMore, failure) -> {
@@ -147,12 +152,14 @@ final class SegmentScanner {
                 index = needed;
                 offset = needed;
             }
-            return throttle.after(written + read / READS_PER_WRITE)
+            return throttle.after(
+                            node.isBusy().getAsBoolean() ? written + read / READS_PER_WRITE : 0)
                     .thenCompose(
                             paid ->
                                     needed >= known.records()
                                             ? CompletableFuture.completedStage(false)
-                                            : reader.read(segment, offset, false, this)
+                                            : node.reader()
+                                                    .read(segment, offset, false, this)
                                                     .thenApply(this::advance));
         }
 

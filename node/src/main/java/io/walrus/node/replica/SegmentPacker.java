@@ -241,11 +241,16 @@ public final class SegmentPacker {
     }
 
     private long costOf(long bytes) {
+        return isNodeBusy() ? bytes : bytes / IDLE_SPEEDUP;
+    }
+
+    /** Returns whether this node has recently stored appends, which background work must spare. */
+    public synchronized boolean isNodeBusy() {
         long now = scheduler.nanoTime();
         if (store.takeHasAppended()) {
             appendedNanos = now;
         }
-        return now - appendedNanos < BUSY_NANOS ? bytes : bytes / IDLE_SPEEDUP;
+        return now - appendedNanos < BUSY_NANOS;
     }
 
     private CompletionStage<Void> close(PackJob job) {

@@ -10,22 +10,23 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets segments expire that a wrong clock has dated in the future. Such a segment is at least as
- * old as every later segment, and as the moment when this node first saw it. Thread-safe.
+ * Lets segments age that a wrong clock has dated in the future. Such a segment is at least as old
+ * as every later segment, and as the moment when this node first saw it. Thread-safe.
  */
-final class FutureDates {
+public final class FutureDates {
 
     private final ClusterClock clock;
 
     /** The monotonic time when each was first seen. */
     private final Map<StoredSegment, Long> seenMillis = new ConcurrentHashMap<>();
 
-    FutureDates(ClusterClock clock) {
+    public FutureDates(ClusterClock clock) {
         this.clock = clock;
     }
 
     /** Returns the sizes, with the latest possible time in place of each future one. */
-    Map<Integer, SegmentSize> corrected(TopicMetadata topic, Map<Integer, SegmentSize> sizes) {
+    public Map<Integer, SegmentSize> corrected(
+            TopicMetadata topic, Map<Integer, SegmentSize> sizes) {
         long now = clock.earliestMillis();
         long monotonic = clock.monotonicMillis();
         var corrected = new TreeMap<>(sizes);
@@ -56,7 +57,7 @@ final class FutureDates {
     }
 
     /** Forgets the segments that no longer exist. */
-    void keepOnly(ClusterMetadata view) {
+    public void keepOnly(ClusterMetadata view) {
         seenMillis.keySet().removeIf(segment -> segment.knownIn(view).isEmpty());
     }
 }

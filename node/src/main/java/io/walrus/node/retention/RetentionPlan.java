@@ -71,6 +71,9 @@ public record RetentionPlan(
     /** An open segment of this age and size is sealed, so that it can be compressed. */
     private static final long QUIET_MILLIS = TimeUnit.HOURS.toMillis(1);
 
+    /** The age for a topic with many segments, so that some of {@link #SEGMENTS_MAX} stay free. */
+    private static final long CROWDED_QUIET_MILLIS = TimeUnit.DAYS.toMillis(7);
+
     private static final long QUIET_BYTES_MIN = 1 << 20;
 
     /** Removing a smaller segment would not help a full disk. */
@@ -155,12 +158,7 @@ public record RetentionPlan(
     static boolean sealsByAge(ClusterMetadata view, TopicMetadata topic) {
         return view.featureLevel() >= FeatureLevel.RECOVERY
                 && (SegmentLimits.of(topic).ageMillisMax() < Long.MAX_VALUE
-                        || isSealedWhenQuiet(topic));
-    }
-
-    private static boolean isSealedWhenQuiet(TopicMetadata topic) {
-        return TopicSettings.isCompressionEnabled(topic.settings())
-                && topic.segments().size() < SEGMENTS_MAX;
+                        || TopicSettings.isCompressionEnabled(topic.settings()));
     }
 
     /** When the open segment is due by age, or may have grown enough to be compressed. */
@@ -174,9 +172,13 @@ public record RetentionPlan(
         }
         long age = Math.abs(facts.latestMillis() - open.oldestMillis());
         long left = SegmentLimits.of(topic).ageMillisMax() - age;
-        if (isSealedWhenQuiet(topic)) {
-            boolean isTooSmall = age >= QUIET_MILLIS && open.bytes() < QUIET_BYTES_MIN;
-            left = Math.min(left, isTooSmall ? QUIET_MILLIS : QUIET_MILLIS - age);
+        if (TopicSettings.isCompressionEnabled(topic.settings())) {
+            long quiet =
+                    topic.segments().size() < SEGMENTS_MAX / 2
+                            ? QUIET_MILLIS
+                            : CROWDED_QUIET_MILLIS;
+            boolean isTooSmall = age >= quiet && open.bytes() < QUIET_BYTES_MIN;
+            left = Math.min(left, isTooSmall ? QUIET_MILLIS : quiet - age);
         }
         return after(facts.latestMillis(), left);
     }

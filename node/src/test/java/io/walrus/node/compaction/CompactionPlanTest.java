@@ -100,6 +100,15 @@ final class CompactionPlanTest {
     }
 
     @Test
+    void segmentWhoseSizeIsUnknownIsCheckedAgain() {
+        seal(100);
+        sizes.clear();
+
+        assertThat(plan(9_000).isDue()).isFalse();
+        assertThat(plan(9_000).nextCheckMillis()).isEqualTo(9_000 + CompactionPlan.POLL_MILLIS);
+    }
+
+    @Test
     void manySmallSegmentsAreMergedWithoutCleaning() {
         seal(100_000);
         cleanedUpTo(10);

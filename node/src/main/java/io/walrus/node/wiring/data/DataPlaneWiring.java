@@ -261,6 +261,7 @@ public final class DataPlaneWiring {
                                         positions::ofGroups,
                                         positions::ofKafkaGroups),
                                 appends::checkpointProducers,
+                                packer::isNodeBusy,
                                 memory.budget(NodeMemory.Use.READ_AHEAD),
                                 scheduler),
                         cleaning);
