@@ -6,6 +6,7 @@ import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.ClusterQuery;
 import io.walrus.node.observe.HttpReports;
 import io.walrus.node.observe.Listing;
@@ -256,6 +257,7 @@ final class ClusterApi {
                                     page.put("topicId", partition.id())
                                             .put("start", start)
                                             .put("end", end)
+                                            .put("holes", ClientTopics.holesIn(partition))
                                             .put("complete", knownEnd.isPresent()));
         }
 

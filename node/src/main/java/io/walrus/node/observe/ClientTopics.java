@@ -2,6 +2,7 @@ package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.read.TopicOffsets;
 import io.walrus.protocol.Partition;
 import java.util.stream.Stream;
 
@@ -24,5 +25,12 @@ public final class ClientTopics {
         return partition.partitions() > 1
                 ? Partition.of(partition.name()).name()
                 : partition.name();
+    }
+
+    /** Returns how many of the retained offsets have lost their entry to compaction. */
+    public static long holesIn(TopicMetadata partition) {
+        return partition.segments().stream().anyMatch(segment -> segment.compacted().isPresent())
+                ? TopicOffsets.readable(partition, unsealed -> 0).holes()
+                : 0;
     }
 }

@@ -130,7 +130,7 @@ public final class TopicPages {
                             0,
                             end.orElse(partition.sealedEndOffset())
                                     - partition.startOffset()
-                                    - TopicReports.holesIn(partition));
+                                    - ClientTopics.holesIn(partition));
         }
         return row.put("entries", entries).put("complete", isComplete);
     }

@@ -8,7 +8,6 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.read.TopicOffsets;
 import java.util.List;
 import java.util.Locale;
 
@@ -102,13 +101,10 @@ final class TopicReports {
 
     private static long sealedEntries(TopicMetadata partition) {
         return Math.max(
-                0, partition.sealedEndOffset() - partition.startOffset() - holesIn(partition));
-    }
-
-    static long holesIn(TopicMetadata partition) {
-        return partition.segments().stream().anyMatch(segment -> segment.compacted().isPresent())
-                ? TopicOffsets.readable(partition, unsealed -> 0).holes()
-                : 0;
+                0,
+                partition.sealedEndOffset()
+                        - partition.startOffset()
+                        - ClientTopics.holesIn(partition));
     }
 
     private ObjectNode recentPartition(TopicMetadata partition) {

@@ -181,7 +181,7 @@ export class EntryBrowser {
 
   describe(page) {
     const isSearch = params().has('search');
-    const all = page.end - page.start;
+    const all = page.end - page.start - page.holes;
     const range = page.from === page.to ? '' : offsets(page.from, page.to);
     const searched = `Found ${plural(page.entries.length, 'match', 'matches')} in ${page.scanned === all ? `all ${entryCount(all)}` : `${count(page.scanned)} of ${entryCount(all)}`}`;
     fill(byId('range'), this.isTailing ? `Following new entries${isSearch ? ' that match' : ''}.`

@@ -81,7 +81,7 @@ export function topicPage(name) {
     fill(figures, tiles([[total(topic, 'entries'), topic.entries === 1 && topic.complete ? 'entry' : 'entries'],
       ...(topic.bytes > 0 ? [[bytes(topic.storedBytes), topic.storedBytes < topic.bytes ? `stored, of ${bytes(topic.bytes)}` : 'stored']] : []), [count(topic.partitions), topic.partitions === 1 ? 'partition' : 'partitions'],
       [count(topic.segmentCount), topic.segmentCount === 1 ? 'segment' : 'segments'], [count(topic.replicas), topic.replicas === 1 ? 'replica per segment' : 'replicas per segment'],
-      ...(topic.missingReplicas > 0 ? [[missing(topic), topic.missingReplicas === 1 ? 'missing replica' : 'missing replicas']] : []), [kept(topic), 'retention']]));
+      ...(topic.missingReplicas > 0 ? [[missing(topic), topic.missingReplicas === 1 ? 'missing replica' : 'missing replicas']] : []), [topic.isCompacted ? 'compacted' : retention(topic.retention), 'retention']]));
     if (view) view.onTopic?.(topic); else showTab();
   }, error => {
     const isGone = error.status === 404;
