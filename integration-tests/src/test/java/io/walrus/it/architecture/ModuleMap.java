@@ -66,7 +66,7 @@ final class ModuleMap {
             cli.fastpath            : cli.connection cli.entry cli.output client protocol
             cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol text
             cli.ClassArchiveTraining : cli.connection cli.fastpath client
-            cli.topic               : cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol
+            cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol text
             cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic text
 
             node.tls                : text

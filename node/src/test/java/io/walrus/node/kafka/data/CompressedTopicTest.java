@@ -4,6 +4,7 @@ import static io.walrus.node.kafka.KafkaCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.TopicOptions;
 import io.walrus.node.kafka.KafkaCluster;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
@@ -72,6 +73,36 @@ final class CompressedTopicTest {
                     .until(
                             () -> find(asked, topic, ListOffsetsRequest.MAX_TIMESTAMP),
                             List.of(1_300L, 9_000L)::equals);
+        }
+    }
+
+    @Test
+    void lookupsByTimeFindOnlyTheSurvivorsOfMergedSegments() throws Exception {
+        String topic = create("latest");
+        String[] keys = {"a", "once", "b", "a", "b", "a", "late", "a", "b"};
+        long[] times = {900, 100, 200, 300, 400, 500, 700, 600, 650};
+        for (int i = 0; i < keys.length; i++) {
+            CLUSTER.producer().send(new ProducerRecord<>(topic, 0, times[i], keys[i], "v")).get();
+            if (i % 3 == 2) {
+                await(CLUSTER.walrus().send(new Command.Roll(topic)));
+            }
+        }
+        assertThat(find(1, topic, ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(0L, 900L);
+
+        await(
+                CLUSTER.walrus()
+                        .configure(
+                                topic, new TopicOptions().setCompacted(true).setDirtyRatioMin(0)));
+
+        for (int node = 1; node <= 2; node++) {
+            int asked = node;
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(60))
+                    .until(() -> find(asked, topic, 101), List.of(6L, 700L)::equals);
+            assertThat(find(node, topic, 0)).containsExactly(1L, 100L);
+            assertThat(find(node, topic, 701)).containsExactly(-1L, -1L);
+            assertThat(find(node, topic, ListOffsetsRequest.MAX_TIMESTAMP))
+                    .containsExactly(6L, 700L);
         }
     }
 
