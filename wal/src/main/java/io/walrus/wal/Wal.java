@@ -194,7 +194,8 @@ public final class Wal implements Closeable {
      * Use this to copy entries from another log.
      *
      * <p>If the topic's last entry has a later timestamp, the batch gets that timestamp instead,
-     * unless it is more than a minute in the future.
+     * unless it is more than a minute in the future. In a {@linkplain WalOptions#replica()
+     * replica}, it does so only if the two are at most a minute apart.
      *
      * <p>This batch may have up to 200,000 entries. The first one with more than 2,000 raises the
      * log to format 2, which earlier releases refuse to open.

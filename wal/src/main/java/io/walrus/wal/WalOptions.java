@@ -50,6 +50,10 @@ import java.util.function.Consumer;
  * @param clock the clock for entry timestamps and for retention by age. The default is the system
  *     clock, whose jumps cannot expire entries until they have lasted ten minutes. Any other clock
  *     is trusted immediately.
+ * @param replica whether the timestamps that callers supply are stored regardless of the log's own
+ *     clock, so that logs which receive the same batches have the same timestamps. Each timestamp
+ *     that is more than a minute earlier than the previous one then starts a new file. The default
+ *     is false.
  */
 public record WalOptions(
         Path dir,
@@ -69,7 +73,8 @@ public record WalOptions(
         long reservedBytes,
         String reservedFor,
         WalObserver observer,
-        Clock clock) {
+        Clock clock,
+        boolean replica) {
 
     /** The default of {@link #fileBytes()}: 64 MiB. */
     public static final long FILE_BYTES_DEFAULT = 64L << 20;
@@ -172,6 +177,48 @@ public record WalOptions(
                 "",
                 observer,
                 clock);
+    }
+
+    /** Creates options for a log that is not a replica. */
+    public WalOptions(
+            Path dir,
+            String namespace,
+            FsyncPolicy fsync,
+            ReadConsistency reads,
+            Backend backend,
+            long fileBytes,
+            int entryBytesMax,
+            int topicNameLengthMax,
+            Retention retention,
+            Map<String, Retention> retentionByTopic,
+            int inFlightMax,
+            long inFlightBytesMax,
+            int openFilesMax,
+            Duration spin,
+            long reservedBytes,
+            String reservedFor,
+            WalObserver observer,
+            Clock clock) {
+        this(
+                dir,
+                namespace,
+                fsync,
+                reads,
+                backend,
+                fileBytes,
+                entryBytesMax,
+                topicNameLengthMax,
+                retention,
+                retentionByTopic,
+                inFlightMax,
+                inFlightBytesMax,
+                openFilesMax,
+                spin,
+                reservedBytes,
+                reservedFor,
+                observer,
+                clock,
+                false);
     }
 
     private static void require(boolean ok, String rule, long found) {
@@ -300,6 +347,11 @@ public record WalOptions(
                 });
     }
 
+    /** Returns a copy with the given value of {@link #replica()}. */
+    public WalOptions replica(boolean value) {
+        return with(draft -> draft.replica = value);
+    }
+
     /** Returns a copy that reports events to the given observer. */
     public WalOptions observer(WalObserver value) {
         return with(draft -> draft.observer = value);
@@ -345,6 +397,7 @@ public record WalOptions(
         private String reservedFor;
         private WalObserver observer;
         private Clock clock;
+        private boolean replica;
 
         Draft(WalOptions from) {
             dir = from.dir;
@@ -365,6 +418,7 @@ public record WalOptions(
             reservedFor = from.reservedFor;
             observer = from.observer;
             clock = from.clock;
+            replica = from.replica;
         }
 
         WalOptions done() {
@@ -386,7 +440,8 @@ public record WalOptions(
                     reservedBytes,
                     reservedFor,
                     observer,
-                    clock);
+                    clock,
+                    replica);
         }
     }
 }

@@ -17,7 +17,9 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.Verb;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,6 +84,48 @@ final class ScriptedBackupsTest {
                     assertThat(backUp(script).messages()).contains("up to 5 entries of orders");
                     assertThat(restored(script, 7)).containsExactly("old", "x", "b", "c", "d", "e");
                 });
+    }
+
+    @Test
+    void replicasAndRestoresKeepTheLeadersTimesWhateverTheirOwnClocksShow() {
+        run(
+                script -> {
+                    long ahead = Duration.ofDays(60).toMillis();
+                    restartWithClockError(script, script.replicas().subList(1, 2), ahead);
+                    List<Machine> replicas = script.replicas();
+                    replicas.get(0).setClockError(ahead);
+                    script.append(List.of("future"));
+                    replicas.get(0).setClockError(0);
+                    script.append(List.of("present"));
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    script.clients.time.runFor(1_000);
+
+                    for (Machine replica : replicas) {
+                        assertThat(backUp(script, one -> script.clients.connect(replica).send(one)))
+                                .matches(Result::isDone)
+                                .extracting(Result::messages)
+                                .isEqualTo("");
+                    }
+                    restartWithClockError(script, replicas, 2 * ahead);
+                    assertThat(restored(script, 3)).containsExactly("future", "present");
+
+                    var copy = Backups.read(script.clients, "copy-3");
+                    assertThat(copy).isEqualTo(Backups.read(script.clients, TOPIC));
+                    assertThat(copy.values())
+                            .map(StoredRecord::appendedMillis)
+                            .doesNotHaveDuplicates()
+                            .isSortedAccordingTo(Comparator.reverseOrder());
+                });
+    }
+
+    /** A simulated log reads the wall clock only when it opens. */
+    private static void restartWithClockError(Script script, List<Machine> machines, long millis) {
+        for (Machine machine : machines) {
+            machine.kill();
+            machine.setClockError(millis);
+            machine.start();
+        }
+        new Convergence(script.cluster).await();
     }
 
     @Test

@@ -129,6 +129,7 @@ public final class SegmentStore {
         this.wal =
                 engine.apply(
                         WalOptions.in(options.dir())
+                                .replica(true)
                                 .fsync(options.fsync())
                                 .backend(options.backend())
                                 .reserve(CURSOR_RESERVE_BYTES, SegmentStreams.CURSOR_PREFIX)

@@ -168,7 +168,7 @@ public final class Engine {
                         inFlight,
                         dirty,
                         runtime::nextSalt,
-                        new LogClock(options.clock(), runtime),
+                        new LogClock(options.clock(), runtime, options.replica()),
                         name -> Retention.FOREVER,
                         WalObserver.NONE,
                         null);

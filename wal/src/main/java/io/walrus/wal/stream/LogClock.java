@@ -35,13 +35,15 @@ public final class LogClock {
     private final EngineRuntime runtime;
     private final @Nullable SteadyClock steady;
     private final long openedNanos;
+    private final boolean isReplica;
 
     /** Saves the appends of one millisecond from reading the monotonic clock as well. */
     private volatile Reading lastReading = new Reading(Long.MIN_VALUE, Long.MIN_VALUE);
 
     private record Reading(long wallMillis, long latestMillis) {}
 
-    public LogClock(Clock wall, EngineRuntime runtime) {
+    public LogClock(Clock wall, EngineRuntime runtime, boolean isReplica) {
+        this.isReplica = isReplica;
         this.wall = wall;
         this.runtime = runtime;
         this.steady =
@@ -49,6 +51,11 @@ public final class LogClock {
                         ? new SteadyClock(wall::millis, runtime::nanoTime)
                         : null;
         this.openedNanos = runtime.nanoTime();
+    }
+
+    /** Whether this clock must not affect the timestamps that callers supply. */
+    boolean isReplica() {
+        return isReplica;
     }
 
     Clock wall() {

@@ -257,11 +257,14 @@ public final class Stream implements FileIo.Ends {
     /**
      * Whether the last timestamp is too far ahead to wait for. Timestamps then follow the clock
      * again, in a new file, so that they never decrease within a file. A caller's own timestamps
-     * step back only from a date that is still in the future.
+     * step back only from a date that is still in the future, except in a replica: its clock may
+     * differ from that of the other replicas, and a copy may be made much later.
      */
     private boolean stepsBack(FrameBody body, long millis) {
         return LogClock.isFuture(lastTimestampMillis, millis)
-                && (!body.hasTimestamp() || engine.clock().isFuture(lastTimestampMillis));
+                && (!body.hasTimestamp()
+                        || engine.clock().isReplica()
+                        || engine.clock().isFuture(lastTimestampMillis));
     }
 
     private void requireWritable() {

@@ -83,7 +83,8 @@ public final class PublishedEndProof {
                                 () -> 7,
                                 new LogClock(
                                         Clock.fixed(Instant.EPOCH, ZoneOffset.UTC),
-                                        new ThreadedRuntime()),
+                                        new ThreadedRuntime(),
+                                        false),
                                 topic -> Retention.FOREVER,
                                 WalObserver.NONE,
                                 null),
