@@ -72,7 +72,9 @@ final class CompactionCommands {
             return refusal.get();
         }
         boolean mayDropTombstones =
-                inputs.get(0).baseOffset().orElseThrow() < passes.cleanedOffset();
+                inputs.stream()
+                        .filter(input -> input.baseOffset().orElseThrow() < passes.cleanedOffset())
+                        .anyMatch(CompactionCommands::mayHaveTombstones);
         var segments = new ArrayList<SegmentMetadata>();
         for (SegmentMetadata segment : topic.segments()) {
             if (segment.number() < number) {
@@ -153,12 +155,19 @@ final class CompactionCommands {
                 .withCompacted(command.compacted());
     }
 
+    private static boolean mayHaveTombstones(SegmentMetadata segment) {
+        return segment.compacted().map(left -> left.tombstones() > 0).orElse(true);
+    }
+
     /**
      * A given-up segment may hold values whose tombstones are being removed. It gets a generation
-     * that no store has, so that none can bring those values back.
+     * that no store has, so that none can bring those values back. One that this pass has written
+     * has no such values, and a store does have its generation.
      */
     private static SegmentMetadata outdated(SegmentMetadata segment, CompactionState passes) {
-        return segment.isGivenUp() && segment.records() > 0
+        return segment.isGivenUp()
+                        && segment.records() > 0
+                        && segment.generation() < passes.generation()
                 ? segment.withCompacted(new Compacted(passes.generation(), 0, 0, segment.parts()))
                 : segment;
     }
