@@ -120,7 +120,7 @@ public final class RemovedSegments {
                     before.segment(segment.number())
                             .map(SegmentMetadata::count)
                             .filter(OptionalLong::isPresent)
-                            .orElseGet(() -> topic.removedCount(segment.number()));
+                            .orElseGet(() -> removedCount(topic, segment));
             delete(segment, count);
         }
         if (!obsolete.isEmpty() || !before.compaction().equals(topic.compaction())) {
@@ -135,15 +135,22 @@ public final class RemovedSegments {
                             ClusterMetadata view = last;
                             for (StoredSegment segment : held) {
                                 if (isObsolete(segment, view)) {
-                                    delete(
-                                            segment,
-                                            segment.topic()
-                                                    .knownIn(view)
-                                                    .orElseThrow()
-                                                    .removedCount(segment.number()));
+                                    TopicMetadata topic =
+                                            segment.topic().knownIn(view).orElseThrow();
+                                    delete(segment, removedCount(topic, segment));
                                 }
                             }
                         });
+    }
+
+    /**
+     * The count decides the outcome of a former leader's appends in flight. After compaction, the
+     * metadata has only the counts of parts, which differ from those of the seals.
+     */
+    private static OptionalLong removedCount(TopicMetadata topic, StoredSegment segment) {
+        return topic.compaction().isPresent()
+                ? OptionalLong.empty()
+                : topic.removedCount(segment.number());
     }
 
     private void delete(StoredSegment segment, OptionalLong count) {
