@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -40,6 +41,11 @@ final class ScriptedGenerationsTest {
 
     private static final String TOPIC = Script.TOPIC;
     private static final int TOMBSTONE_MILLIS = 20_000;
+    private static final Map<String, String> COMPACTED =
+            Map.of(
+                    "cleanup.policy", "compact",
+                    "min.cleanable.dirty.ratio", "0",
+                    "delete.retention.ms", Integer.toString(TOMBSTONE_MILLIS));
 
     private final Timeline time = new Timeline(1, Optional.empty());
 
@@ -63,7 +69,7 @@ final class ScriptedGenerationsTest {
                     awaitRecords(script, 2);
 
                     faults.putBack(late, copy);
-                    settle(script);
+                    settle(script.clients);
                     faults.recover(late, LossFaults.Joining.AFTER);
 
                     assertThat(read(script)).containsExactly("1 b=1", "3 c=1");
@@ -98,7 +104,7 @@ final class ScriptedGenerationsTest {
                     time.runFor(2 * TOMBSTONE_MILLIS);
 
                     faults.rejoin(only);
-                    settle(script);
+                    settle(script.clients);
 
                     assertThat(read(script)).containsExactly("0 first=1");
                 });
@@ -166,7 +172,7 @@ final class ScriptedGenerationsTest {
 
                     script.clients.insist(
                             new ConfigCommand(TOPIC, Map.of("cleanup.policy", "delete")));
-                    settle(script);
+                    settle(script.clients);
 
                     assertThat(read(script)).containsExactly("0 a=1", "1 b=1", "2 a");
                 });
@@ -217,7 +223,7 @@ final class ScriptedGenerationsTest {
                     seal(script, "last=1");
                     compact(script);
                     awaitRecords(script, 4);
-                    settle(script);
+                    settle(script.clients);
                     List<String> before = read(script);
                     List<Integer> holders = script.segment(1).replicas();
                     for (int block = 0; block < 3; block++) {
@@ -225,10 +231,15 @@ final class ScriptedGenerationsTest {
                         ScriptedFaultsTest.flip(holder, "marker " + block);
                     }
                     for (int holder : holders) {
-                        assertThat(blocksAt(script, holder, script.segment(1))).isEmpty();
+                        assertThat(
+                                        blocksAt(
+                                                script.clients,
+                                                holder,
+                                                StoredSegment.of(topic(script), 1)))
+                                .isEmpty();
                     }
 
-                    settle(script);
+                    settle(script.clients);
 
                     assertThat(read(script)).isEqualTo(before);
                 });
@@ -255,6 +266,56 @@ final class ScriptedGenerationsTest {
 
                     assertThat(read(script)).containsExactly("1 a=2");
                 });
+    }
+
+    @Test
+    void newNodesTakeOverSegmentsThatAreBeingCompacted() {
+        List<String> topics = IntStream.range(0, 8).mapToObj(number -> "t" + number).toList();
+        new BalanceRun(time)
+                .play(
+                        5,
+                        3,
+                        Setup.Rebalancing.DEFAULT,
+                        0,
+                        clients -> {
+                            Cluster cluster = clients.cluster;
+                            cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
+                            cluster.growTo(3);
+                            new Convergence(cluster).await();
+                            for (String topic : topics) {
+                                clients.insist(new Command.Register(topic));
+                                clients.insist(new ConfigCommand(topic, COMPACTED));
+                            }
+                            for (int round = 0; round < 10; round++) {
+                                cluster.growTo(round < 2 ? 3 : 5);
+                                Buffer record =
+                                        RecordFormat.encode(TopicRecord.of("a", "x".repeat(2_000)));
+                                for (String topic : topics) {
+                                    clients.insist(
+                                            new RecordCommand.Append(
+                                                    topic, 0, 0, 0, List.of(record)));
+                                    clients.insist(new Command.Roll(topic));
+                                }
+                                time.runFor(1_000);
+                            }
+
+                            await(
+                                    "a compacted segment on each new node",
+                                    () ->
+                                            cluster.consensus.state().topics().values().stream()
+                                                    .map(TopicMetadata::firstSegment)
+                                                    .filter(segment -> segment.generation() > 0)
+                                                    .flatMap(segment -> segment.replicas().stream())
+                                                    .toList()
+                                                    .containsAll(List.of(4, 5)));
+                            settle(clients);
+
+                            for (String topic : topics) {
+                                assertThat(Backups.read(clients, topic).values())
+                                        .hasSize(1)
+                                        .allMatch(one -> one.topicOffset() == 9);
+                            }
+                        });
     }
 
     @Test
@@ -300,18 +361,12 @@ final class ScriptedGenerationsTest {
                 script -> {
                     script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     steps.accept(script, new LossFaults(script.clients));
-                    settle(script);
+                    settle(script.clients);
                 });
     }
 
     private static void compact(Script script) {
-        script.clients.insist(
-                new ConfigCommand(
-                        TOPIC,
-                        Map.of(
-                                "cleanup.policy", "compact",
-                                "min.cleanable.dirty.ratio", "0",
-                                "delete.retention.ms", Integer.toString(TOMBSTONE_MILLIS))));
+        script.clients.insist(new ConfigCommand(TOPIC, COMPACTED));
     }
 
     /** Returns the only node that holds a=1 and b=1, at the offsets 1 and 2. */
@@ -414,32 +469,35 @@ final class ScriptedGenerationsTest {
         assertThat(time.runUntil(condition, 90_000)).as(what).isTrue();
     }
 
-    private void settle(Script script) {
-        for (int seconds = 0; seconds < 90 && !flaws(script).isEmpty(); seconds++) {
+    private void settle(Clients clients) {
+        for (int seconds = 0; seconds < 90 && !flaws(clients).isEmpty(); seconds++) {
             time.runFor(1_000);
         }
-        assertThat(flaws(script)).isEmpty();
+        assertThat(flaws(clients)).isEmpty();
     }
 
-    private static List<String> flaws(Script script) {
-        ClusterMetadata state = script.cluster.consensus.state();
+    private static List<String> flaws(Clients clients) {
+        ClusterMetadata state = clients.cluster.consensus.state();
         var flaws = new ArrayList<String>();
-        for (Node node : script.cluster.serving()) {
+        for (Node node : clients.cluster.serving()) {
             node.store().segments().stream()
                     .filter(held -> !held.isAt(node.id(), node.member().holder.storeId(), state))
                     .forEach(held -> flaws.add("node " + node.id() + " keeps " + held));
         }
-        TopicMetadata topic = topic(script);
-        for (SegmentMetadata segment : topic.segments()) {
-            if (segment.generation() > 0 && !segment.isGivenUp()) {
+        for (TopicMetadata topic : state.topics().values()) {
+            for (SegmentMetadata segment : topic.segments()) {
+                if (segment.generation() == 0 || segment.isGivenUp()) {
+                    continue;
+                }
+                StoredSegment stored = StoredSegment.of(topic, segment.number());
                 List<List<Buffer>> copies =
                         segment.holders(state).stream()
-                                .map(holder -> blocksAt(script, holder, segment))
+                                .map(holder -> blocksAt(clients, holder, stored))
                                 .toList();
                 if (copies.size() < state.replicasOf(topic)
                         || copies.stream()
                                 .anyMatch(one -> one.isEmpty() || !one.equals(copies.get(0)))) {
-                    flaws.add(segment + " lacks identical replicas");
+                    flaws.add(stored + " lacks identical replicas");
                 }
             }
         }
@@ -447,13 +505,10 @@ final class ScriptedGenerationsTest {
     }
 
     /** Returns no blocks unless the node can read all of them. */
-    private static List<Buffer> blocksAt(Script script, int holder, SegmentMetadata segment) {
-        var packed = node(script, holder).store().packed();
-        StoredSegment stored =
-                StoredSegment.of(topic(script), segment.number())
-                        .withGeneration(segment.generation());
+    private static List<Buffer> blocksAt(Clients clients, int holder, StoredSegment stored) {
+        var packed = clients.cluster.machine(holder).running().orElseThrow().store().packed();
         List<Buffer> blocks =
-                script.clients.await(
+                clients.await(
                         Future.fromCompletionStage(
                                         packed.blocks(stored, 0, Integer.MAX_VALUE, true))
                                 .otherwise(List.of()));
