@@ -2,9 +2,9 @@ package io.walrus.node.replica;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.ViewChange;
@@ -14,6 +14,7 @@ import io.walrus.node.storage.PackJob;
 import io.walrus.node.storage.PackReport;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.ZstdLibrary;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
@@ -38,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may call; nothing blocks. The lock guards the queue and the counters.
  */
 public final class SegmentPacker {
+
+    private static final System.Logger LOG = System.getLogger(SegmentPacker.class.getName());
 
     /** How much faster the node works while nothing is being appended. */
     private static final int IDLE_SPEEDUP = 8;
@@ -118,7 +121,7 @@ public final class SegmentPacker {
         return isEnabled
                 && !isStopped
                 && view.featureLevel() >= FeatureLevel.RECOVERY
-                && !GroupTopic.isOne(topic.name())
+                && !TopicKind.of(topic.name()).isInternal()
                 && TopicSettings.isCompressionEnabled(topic.settings());
     }
 
@@ -166,9 +169,9 @@ public final class SegmentPacker {
         if (next.isEmpty() || isStopped) {
             return CompletableFuture.completedStage(null);
         }
-        packing.request();
         StoredSegment segment = next.get();
         OptionalLong count = countToPack(segment);
+        packing.request();
         if (count.isEmpty()) {
             dequeue(segment);
             return CompletableFuture.completedStage(null);
@@ -240,7 +243,9 @@ public final class SegmentPacker {
         return false;
     }
 
-    private long costOf(long bytes) {
+    /** A step that reads little still syncs the disk, which slows appends too. */
+    private long costOf(long readBytes) {
+        long bytes = Math.max(readBytes, store.packOptions().blockBytes());
         return isNodeBusy() ? bytes : bytes / IDLE_SPEEDUP;
     }
 
@@ -270,6 +275,12 @@ public final class SegmentPacker {
                 packedSegments++;
                 logicalBytes += job.logicalBytes();
                 storedBytes += stored;
+                if (packedSegments == 1 && !ZstdLibrary.isUsable()) {
+                    LOG.log(
+                            System.Logger.Level.INFO,
+                            "sealed segments are compressed with the slower Deflater; to use zstd, {0}",
+                            ZstdLibrary.ADVICE);
+                }
             }
         }
     }

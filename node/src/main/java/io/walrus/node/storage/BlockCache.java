@@ -62,9 +62,9 @@ final class BlockCache {
         }
     }
 
-    /** Whether the cache is large enough to keep this many bytes for each of a few readers. */
+    /** Whether this many bytes may be read ahead. They must not evict what others will read. */
     synchronized boolean hasRoomFor(long bytes) {
-        return bytes <= budget.limitBytes() / 8 && bytes <= budget.freeBytes() + heldBytes();
+        return heldBytes() + bytes <= budget.limitBytes() / 4 && bytes <= budget.freeBytes();
     }
 
     /** Never blocks. */
@@ -91,6 +91,17 @@ final class BlockCache {
             }
         } finally {
             loading.remove(key, turn);
+        }
+    }
+
+    /**
+     * Drops a block that a reader has passed. Otherwise one scan would fill the cache, and Kafka
+     * fetches, which share the budget, would stop reading ahead.
+     */
+    synchronized void discard(PackedSegment segment, long number) {
+        Slot slot = slots.remove(new Key(segment, number));
+        if (slot != null && memory != null) {
+            memory.remove(slot.value.memoryBytes());
         }
     }
 

@@ -43,6 +43,11 @@ final class PackedIndex implements BlockCache.Cached {
         rows.add(new Row(block.offset(0), appendedMin, timestampMax));
     }
 
+    /** Adds a block that may have any times, so that no search passes over it. */
+    void addUnreadable(long firstOffsetMin) {
+        rows.add(new Row(firstOffsetMin, Long.MIN_VALUE, Long.MAX_VALUE));
+    }
+
     /** Replaces the estimate by the size that the segment had as it was written. */
     void setLogicalBytes(long bytes) {
         logicalBytes = bytes;

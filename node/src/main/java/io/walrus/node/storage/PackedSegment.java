@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one sealed stream in the packed form; see {@link StoredBlock}. Thread-safe. Its methods
@@ -32,6 +33,9 @@ final class PackedSegment {
     private final BlockCache cache;
     private final Runnable whenIndexDamaged;
     private final AtomicBoolean isReadingAhead = new AtomicBoolean();
+
+    /** Kept outside the cache, because rebuilding it reads the whole segment. */
+    private volatile @Nullable PackedIndex rebuiltIndex;
 
     PackedSegment(Wal wal, String stream, long count, BlockCache cache, Runnable whenIndexDamaged) {
         this.wal = wal;
@@ -84,6 +88,7 @@ final class PackedSegment {
                 return block.offset(stop) + 1;
             }
             hasVisited |= from < block.count();
+            cache.discard(this, number);
         }
         return count;
     }
@@ -166,7 +171,7 @@ final class PackedSegment {
         if (first < block.count()) {
             return block.offset(first);
         }
-        return number + 1 < rows.size() ? rows.get(number + 1).firstOffset() : count;
+        return endOf(index, number);
     }
 
     /** The first entry from an offset on whose timestamp is at least this, or else the count. */
@@ -191,7 +196,7 @@ final class PackedSegment {
         long latest = -1;
         for (int number = index.blockOf(from); number < index.rows().size(); number++) {
             Row row = index.rows().get(number);
-            if (row.firstOffset() >= from) {
+            if (row.firstOffset() >= from && row.timestampMillisMax() < Long.MAX_VALUE) {
                 latest = Math.max(latest, row.timestampMillisMax());
             } else {
                 PackedBlock block = block(index, number);
@@ -204,9 +209,31 @@ final class PackedSegment {
     }
 
     private PackedBlock block(PackedIndex index, int number) {
-        var block = (PackedBlock) cache.get(this, number, () -> readBlock(number));
-        requireFirst(index.rows().get(number), block.offset(0));
-        return block;
+        try {
+            var block = (PackedBlock) cache.get(this, number, () -> readBlock(number));
+            requireFirst(index.rows().get(number), block.offset(0));
+            return block;
+        } catch (WalException refused) {
+            throw StorageFailures.isDamage(refused) ? inOffsets(refused, index, number) : refused;
+        }
+    }
+
+    /** The log engine numbers blocks, but whoever wants to skip the damage needs an offset. */
+    private WalException inOffsets(WalException damage, PackedIndex index, int number) {
+        return new WalException(
+                WalException.Kind.DAMAGED,
+                "the compressed entries from offset %d to %d are damaged"
+                        .formatted(
+                                index.rows().get(number).firstOffset(), endOf(index, number) - 1),
+                damage.file(),
+                damage.position(),
+                damage);
+    }
+
+    /** The offset at which the next block starts. */
+    private long endOf(PackedIndex index, int number) {
+        List<Row> rows = index.rows();
+        return number + 1 < rows.size() ? rows.get(number + 1).firstOffset() : count;
     }
 
     static void requireFirst(Row row, long firstOffset) {
@@ -227,6 +254,10 @@ final class PackedSegment {
 
     /** A damaged index is rebuilt from the blocks, because this may be the only replica. */
     private PackedIndex readIndex() {
+        PackedIndex known = rebuiltIndex;
+        if (known != null) {
+            return known;
+        }
         long last = wal.endOffset(stream) - 1;
         try {
             return PackedIndex.decode(read(wal, stream, Math.max(0, last)));
@@ -235,11 +266,28 @@ final class PackedSegment {
                 throw refused;
             }
             whenIndexDamaged.run();
-            var rebuilt = new PackedIndex();
-            for (long number = 0; number < last - 1; number++) {
-                rebuilt.add(readBlock(number));
-            }
+            PackedIndex rebuilt = rebuildIndex(last - 1);
+            rebuiltIndex = rebuilt;
             return rebuilt;
         }
+    }
+
+    /** A file that has lost its end takes blocks with it, and the others must stay readable. */
+    private PackedIndex rebuildIndex(long blockCount) {
+        var index = new PackedIndex();
+        long nextOffset = 0;
+        for (long number = 0; number < blockCount; number++) {
+            try {
+                PackedBlock block = readBlock(number);
+                index.add(block);
+                nextOffset = block.offset(block.count() - 1) + 1;
+            } catch (WalException refused) {
+                if (!StorageFailures.isDamage(refused)) {
+                    throw refused;
+                }
+                index.addUnreadable(nextOffset);
+            }
+        }
+        return index;
     }
 }

@@ -292,6 +292,44 @@ final class PackedSegmentsTest {
     }
 
     @Test
+    void damagedBlockAndIndexCostOnlyThatBlock() throws IOException {
+        List<Entry> entries = sparse();
+        SegmentStore before = open("a", ZSTD);
+        write(before, entries);
+        List<Buffer> blocks = get(before.packed().blocks(COMPACTED, 0, 1 << 20, true));
+        stores.remove(before);
+        before.close();
+        flipLastByteOf(blocks.get(3).getBytes());
+        flipLastByteOf(blocks.get(blocks.size() - 1).getBytes());
+        SegmentStore store = open("a", ZSTD);
+        long lost = PackedBlock.firstOffsetIn(new StoredBlock(blocks.get(3).getBytes()));
+        long intact = PackedBlock.firstOffsetIn(new StoredBlock(blocks.get(4).getBytes()));
+        var read = new ArrayList<Long>();
+
+        assertThatThrownBy(() -> readAll(store, COMPACTED, 0, read::add))
+                .hasMessageContaining("to %d are damaged", intact - 1)
+                .hasMessageContaining(".log at byte");
+        assertThat(read)
+                .isEqualTo(entries.stream().map(Entry::offset).filter(at -> at < lost).toList());
+        assertThat(readAll(store, COMPACTED, intact, offset -> {}))
+                .isEqualTo(entries.stream().filter(one -> one.offset() >= intact).toList());
+        assertThatThrownBy(() -> get(store.reads().maxTimestamp(COMPACTED, 0)))
+                .hasMessageContaining("are damaged");
+    }
+
+    @Test
+    void scanDoesNotFillTheCache() {
+        SegmentStore store = open("a", ZSTD);
+        var budget = new MemoryBudget(1 << 20);
+        store.packed().chargeTo(budget);
+        long bytes = write(store, sparse()).bytes();
+
+        readAll(store, COMPACTED, 0, offset -> {});
+
+        assertThat(budget.usedBytes()).isLessThan(bytes / 2);
+    }
+
+    @Test
     void deletionStopsAWriterAndSparesOtherGenerations() {
         SegmentStore store = open("a", ZSTD);
         append(store);
