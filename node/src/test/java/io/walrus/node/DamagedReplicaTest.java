@@ -53,7 +53,8 @@ class DamagedReplicaTest {
 
     @Test
     void damageInAnOpenSegmentEndsItAndIsRepaired() throws IOException {
-        try (ThreeNodes three = ThreeNodes.start(dir);
+        // The test looks for the entry's text in the repaired files.
+        try (ThreeNodes three = ThreeNodes.start(dir, draft -> draft.compressionRate = 0);
                 RawClient one = three.connect(1)) {
             await().atMost(PATIENCE).until(() -> one.ask("METRICS").contains("[1,2,3]"));
             assertThat(one.ask("REGISTER events")).isEqualTo("OK");

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.it.disk.LoopDisk;
+import io.walrus.it.process.NodesUnderTest;
 import io.walrus.it.process.Wire;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -142,7 +143,12 @@ class FullDiskTest {
     void followerWithAFullDiskHoldsNobodyUpAndCatchesUp() throws IOException {
         requireDisks();
         try (LoopDisk disk = LoopDisk.of("ext4", dir, DISK_MEGABYTES);
-                FaultyCluster cluster = FaultyCluster.start(3, dir, Map.of(), Map.of(FULL, disk))) {
+                FaultyCluster cluster =
+                        FaultyCluster.start(
+                                3,
+                                dir,
+                                NodesUnderTest.uncompressed(Map.of()),
+                                Map.of(FULL, disk))) {
             String topic = topicLedBy(cluster, WELL);
             untilOk(cluster, WELL, "PUT " + topic + " first");
             disk.fill();

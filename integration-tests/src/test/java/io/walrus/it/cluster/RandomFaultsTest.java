@@ -69,7 +69,8 @@ class RandomFaultsTest {
     private static final int ONCE_MILLIS = 60_000;
 
     private static final List<String> TOPICS = List.of("apples", "pears");
-    private static final Map<String, String> ENVIRONMENT = NodesUnderTest.smallSegments(200, 3_000);
+    private static final Map<String, String> ENVIRONMENT =
+            NodesUnderTest.uncompressed(NodesUnderTest.smallSegments(200, 3_000));
 
     private final Random random = new Random(SEED);
     private final HistoryRecorder recorder = new HistoryRecorder();

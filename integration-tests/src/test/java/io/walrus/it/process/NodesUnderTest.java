@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -28,6 +29,13 @@ public final class NodesUnderTest implements AfterEachCallback {
                 "100",
                 "WALRUS_RPC_TIMEOUT_MS",
                 Integer.toString(rpcTimeoutMillis));
+    }
+
+    /** Turns compression off, for a test that looks for the text of entries in a node's files. */
+    public static Map<String, String> uncompressed(Map<String, String> environment) {
+        var all = new HashMap<>(environment);
+        all.put("WALRUS_COMPRESSION_RATE", "0");
+        return all;
     }
 
     /** Starts a node on free ports and waits until it is ready. */
