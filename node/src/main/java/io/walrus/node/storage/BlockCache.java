@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the blocks and indexes that readers have just decompressed. It takes at most half of a
- * memory budget, and drops what nobody has used for a second or two, so an idle node holds nothing.
+ * memory budget, and drops what no reader has used for a second or two, so an idle node holds
+ * nothing.
  *
  * <p>Thread-safe. The lock guards the slots and the reservation, and is not held during a load.
  */

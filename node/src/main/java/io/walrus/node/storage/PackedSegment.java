@@ -218,7 +218,7 @@ final class PackedSegment {
         }
     }
 
-    /** The log engine numbers blocks, but whoever wants to skip the damage needs an offset. */
+    /** The log engine numbers blocks, but a reader needs an offset to skip the damage. */
     private WalException inOffsets(WalException damage, PackedIndex index, int number) {
         return new WalException(
                 WalException.Kind.DAMAGED,
