@@ -139,7 +139,7 @@ final class TableRows {
 
     /** Returns an action that forgets the tombstones that have been applied so far. */
     Runnable tombstoneCleanup() {
-        Map<Buffer, Row> applied = Map.copyOf(tombstones);
+        Map<Buffer, Row> applied = new HashMap<>(tombstones);
         return () ->
                 applied.forEach(
                         (key, row) -> bytes -= tombstones.remove(key, row) ? size(key, row) : 0);

@@ -1,6 +1,5 @@
 package io.walrus.cli.entry;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.EntryQueue;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicEnd;
@@ -20,10 +19,7 @@ record LastEntries(Place start, long count) {
 
     /** Finds at least the wanted number of entries, unless the partition has fewer. */
     static LastEntries find(ServerConnection connection, String name, TopicEnd end, long wanted) {
-        // A topic keeps its holes when its policy is changed back.
-        if (!end.state()
-                .getJsonObject("settings", new JsonObject())
-                .containsKey("cleanup.policy")) {
+        if (!end.state().containsKey("compacted_segments")) {
             Place start = end.back(wanted);
             return new LastEntries(start, end.entriesFrom(start));
         }
