@@ -133,14 +133,14 @@ final class Commands {
         if (command instanceof SealReplicated seal) {
             return SegmentCommands.seal(state, seal);
         }
-        if (command instanceof ChangeReplica change) {
-            return SegmentCommands.changeReplica(state, change);
+        if (command instanceof ChangeReplica
+                || command instanceof OperationsCommand.DropReplica
+                || command instanceof MetadataCommand.RestoreSegment) {
+            return SegmentCommands.changeReplicas(state, command, 0);
         }
-        if (command instanceof OperationsCommand.DropReplica drop) {
-            return SegmentCommands.dropReplica(state, drop);
-        }
-        if (command instanceof MetadataCommand.RestoreSegment restore) {
-            return SegmentCommands.restore(state, restore);
+        if (command instanceof InGeneration compacted) {
+            return SegmentCommands.changeReplicas(
+                    state, compacted.change(), compacted.generation());
         }
         if (command instanceof RollOver rollOver) {
             return SegmentCommands.rollOver(state, rollOver);

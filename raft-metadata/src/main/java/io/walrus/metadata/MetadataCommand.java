@@ -78,6 +78,7 @@ public sealed interface MetadataCommand
                     RestoreSegment,
                     GiveUpSegment,
                     CompactionCommand,
+                    InGeneration,
                     RemoveSegments {}
 
     /**
@@ -454,21 +455,14 @@ public sealed interface MetadataCommand
      * command is refused if no other store has them.
      *
      * @param holds true to add the replica, false to remove it
-     * @param generation the command is refused if the segment has another one
      */
-    record ChangeReplica(
-            SegmentId segment, long topicId, Replica replica, boolean holds, long generation)
+    record ChangeReplica(SegmentId segment, long topicId, Replica replica, boolean holds)
             implements OfSegments {
         public ChangeReplica {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(replica, "replica");
         }
 
-        /** Creates the command for a segment that is not compacted. */
-        public ChangeReplica(SegmentId segment, long topicId, Replica replica, boolean holds) {
-            this(segment, topicId, replica, holds, 0);
-        }
-
         @Override
         public Optional<String> about() {
             return Optional.of(segment.topic());
@@ -476,26 +470,18 @@ public sealed interface MetadataCommand
 
         @Override
         public int featureLevel() {
-            return generation > 0 ? FeatureLevel.RECOVERY : FeatureLevel.REPLICAS;
+            return FeatureLevel.REPLICAS;
         }
     }
 
     /**
      * A store has found all entries of a sealed segment in its log, as after a restore from a
      * backup. Unlike {@link ChangeReplica}, it needs no other store that has them.
-     *
-     * @param generation the command is refused if the segment has another one
      */
-    record RestoreSegment(SegmentId segment, long topicId, Replica replica, long generation)
-            implements OfSegments {
+    record RestoreSegment(SegmentId segment, long topicId, Replica replica) implements OfSegments {
         public RestoreSegment {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(replica, "replica");
-        }
-
-        /** Creates the command for a segment that is not compacted. */
-        public RestoreSegment(SegmentId segment, long topicId, Replica replica) {
-            this(segment, topicId, replica, 0);
         }
 
         @Override
@@ -505,7 +491,7 @@ public sealed interface MetadataCommand
 
         @Override
         public int featureLevel() {
-            return generation > 0 ? FeatureLevel.RECOVERY : FeatureLevel.RESTORE;
+            return FeatureLevel.RESTORE;
         }
     }
 

@@ -31,26 +31,13 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
      * Removes a replica of a sealed segment. The command is refused unless all of the {@code kept}
      * replicas still hold the segment, and they are at least as many as the topic requires.
      * Concurrent drops therefore never take a segment below its target.
-     *
-     * @param generation the command is refused if the segment has another one
      */
-    record DropReplica(
-            SegmentId segment, long topicId, Replica replica, List<Replica> kept, long generation)
+    record DropReplica(SegmentId segment, long topicId, Replica replica, List<Replica> kept)
             implements OperationsCommand, MetadataCommand.OfSegments {
         public DropReplica {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(replica, "replica");
             kept = List.copyOf(kept);
-        }
-
-        /** Creates the command for a segment that is not compacted. */
-        public DropReplica(SegmentId segment, long topicId, Replica replica, List<Replica> kept) {
-            this(segment, topicId, replica, kept, 0);
-        }
-
-        @Override
-        public int featureLevel() {
-            return generation > 0 ? FeatureLevel.RECOVERY : FeatureLevel.OPERATIONS;
         }
 
         @Override

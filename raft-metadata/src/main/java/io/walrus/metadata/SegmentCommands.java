@@ -362,23 +362,23 @@ final class SegmentCommands {
         return counted;
     }
 
-    static Transition restore(ClusterMetadata state, MetadataCommand.RestoreSegment command) {
-        return changeReplica(
-                state,
-                new ChangeReplica(
-                        command.segment(),
-                        command.topicId(),
-                        command.replica(),
-                        true,
-                        command.generation()),
-                true);
+    /** Applies one of the changes that {@link InGeneration} may hold. */
+    static Transition changeReplicas(
+            ClusterMetadata state, MetadataCommand command, long generation) {
+        if (command instanceof OperationsCommand.DropReplica drop) {
+            return dropReplica(state, drop, generation);
+        }
+        if (command instanceof MetadataCommand.RestoreSegment restore) {
+            var add =
+                    new ChangeReplica(
+                            restore.segment(), restore.topicId(), restore.replica(), true);
+            return changeReplica(state, add, generation, true);
+        }
+        return changeReplica(state, (ChangeReplica) command, generation, false);
     }
 
-    static Transition changeReplica(ClusterMetadata state, ChangeReplica command) {
-        return changeReplica(state, command, false);
-    }
-
-    static Transition dropReplica(ClusterMetadata state, OperationsCommand.DropReplica command) {
+    private static Transition dropReplica(
+            ClusterMetadata state, OperationsCommand.DropReplica command, long generation) {
         Replica dropped = command.replica();
         TopicMetadata topic = state.topics().get(command.segment().topic());
         SegmentMetadata segment = state.segment(command.segment()).orElse(null);
@@ -402,16 +402,13 @@ final class SegmentCommands {
         }
         return changeReplica(
                 state,
-                new ChangeReplica(
-                        command.segment(),
-                        command.topicId(),
-                        dropped,
-                        false,
-                        command.generation()));
+                new ChangeReplica(command.segment(), command.topicId(), dropped, false),
+                generation,
+                false);
     }
 
     private static Transition changeReplica(
-            ClusterMetadata state, ChangeReplica command, boolean mayBeOnlyCopy) {
+            ClusterMetadata state, ChangeReplica command, long generation, boolean mayBeOnlyCopy) {
         TopicMetadata topic = state.topics().get(command.segment().topic());
         SegmentMetadata segment = state.segment(command.segment()).orElse(null);
         if (segment == null || topic.id() != command.topicId()) {
@@ -421,11 +418,11 @@ final class SegmentCommands {
             return Commands.refused(
                     state, RefusalCode.WRONG_STATE, SegmentState.SEALED, segment.state());
         }
-        if (segment.generation() != command.generation()) {
+        if (segment.generation() != generation) {
             return Commands.refused(
                     state,
                     RefusalCode.WRONG_STATE,
-                    "generation " + command.generation(),
+                    "generation " + generation,
                     "generation " + segment.generation());
         }
         Replica replica = command.replica();

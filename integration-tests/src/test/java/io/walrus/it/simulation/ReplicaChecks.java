@@ -1,6 +1,7 @@
 package io.walrus.it.simulation;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.InGeneration;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.SegmentMetadata;
@@ -16,7 +17,7 @@ final class ReplicaChecks {
     /** MoveKeepsReplicas: no drop leaves a segment with fewer replicas than its topic requires. */
     static Optional<String> moveKeepsReplicas(
             ClusterMetadata before, MetadataCommand command, ClusterMetadata after) {
-        if (!(command instanceof OperationsCommand.DropReplica drop)) {
+        if (!(unwrapped(command) instanceof OperationsCommand.DropReplica drop)) {
             return Optional.empty();
         }
         return before.segment(drop.segment())
@@ -66,8 +67,12 @@ final class ReplicaChecks {
      * A node that misses a copy withdraws it within moments, which a periodic check would not see.
      */
     static Optional<String> replicasAreOnDisk(MetadataCommand applied) {
-        return applied instanceof MetadataCommand.ChangeReplica change && !change.holds()
+        return unwrapped(applied) instanceof MetadataCommand.ChangeReplica change && !change.holds()
                 ? Optional.of("ReplicasAreOnDisk: a node has found its copy missing: " + change)
                 : Optional.empty();
+    }
+
+    private static MetadataCommand unwrapped(MetadataCommand command) {
+        return command instanceof InGeneration compacted ? compacted.change() : command;
     }
 }

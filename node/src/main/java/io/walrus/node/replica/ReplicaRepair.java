@@ -2,6 +2,7 @@ package io.walrus.node.replica;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.InGeneration;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.ChangeReplica;
 import io.walrus.metadata.MetadataService;
@@ -474,20 +475,22 @@ final class ReplicaRepair {
                     .thenCompose(
                             durable ->
                                     metadata.propose(
-                                            new MetadataCommand.RestoreSegment(
-                                                    segment.id(),
-                                                    segment.topic().id(),
-                                                    here(),
-                                                    segment.generation())));
+                                            InGeneration.of(
+                                                    segment.generation(),
+                                                    new MetadataCommand.RestoreSegment(
+                                                            segment.id(),
+                                                            segment.topic().id(),
+                                                            here()))));
         }
         return copier.copy(segment, task.count(), task.from(), pace, true)
                 .thenCompose(copied -> metadata.propose(change(segment, here(), true)));
     }
 
     /** The command that adds or removes a replica, unless the segment has a new generation. */
-    static ChangeReplica change(StoredSegment segment, Replica replica, boolean holds) {
-        return new ChangeReplica(
-                segment.id(), segment.topic().id(), replica, holds, segment.generation());
+    static MetadataCommand change(StoredSegment segment, Replica replica, boolean holds) {
+        return InGeneration.of(
+                segment.generation(),
+                new ChangeReplica(segment.id(), segment.topic().id(), replica, holds));
     }
 
     private Replica here() {

@@ -3,6 +3,7 @@ package io.walrus.node.replica;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.InGeneration;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OperationsCommand;
@@ -363,12 +364,10 @@ final class SegmentMoves {
             return CompletableFuture.completedStage(false);
         }
         return metadata.propose(
-                        new OperationsCommand.DropReplica(
-                                choice.stored().id(),
-                                choice.topic().id(),
-                                dropped,
-                                kept,
-                                choice.segment().generation()))
+                        InGeneration.of(
+                                choice.segment().generation(),
+                                new OperationsCommand.DropReplica(
+                                        choice.stored().id(), choice.topic().id(), dropped, kept)))
                 .thenApply(Outcome::isApplied);
     }
 

@@ -20,7 +20,6 @@ import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.BaseJsonNode;
-import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
@@ -28,10 +27,7 @@ import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
-import io.walrus.metadata.MetadataCommand.ChangeReplica;
-import io.walrus.metadata.MetadataCommand.RestoreSegment;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.metadata.OperationsCommand.DropReplica;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.Proposal;
@@ -80,9 +76,6 @@ public final class MetadataCodec {
                     .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
                     .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                     .addMixIn(MetadataCommand.class, TypeNames.OfCommands.class)
-                    .addMixIn(ChangeReplica.class, TypeNames.OfReplicaChanges.class)
-                    .addMixIn(RestoreSegment.class, TypeNames.OfReplicaChanges.class)
-                    .addMixIn(DropReplica.class, TypeNames.OfReplicaChanges.class)
                     .addMixIn(Outcome.class, TypeNames.OfOutcomes.class)
                     .addMixIn(ClusterMetadata.class, TypeNames.OfState.class)
                     .addMixIn(PendingRestore.class, TypeNames.OfRestores.class)
@@ -343,14 +336,6 @@ public final class MetadataCodec {
                                 if (type.getBeanClass() == PendingRestore.class) {
                                     return new DefaultingReader(
                                             fields, "reservation", NullNode.getInstance());
-                                }
-                                if (List.of(
-                                                ChangeReplica.class,
-                                                RestoreSegment.class,
-                                                DropReplica.class)
-                                        .contains(type.getBeanClass())) {
-                                    return new DefaultingReader(
-                                            fields, "generation", LongNode.valueOf(0));
                                 }
                                 return type.getBeanClass() == NodeMetadata.class
                                         ? new DefaultingReader(

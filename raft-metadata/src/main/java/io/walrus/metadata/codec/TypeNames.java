@@ -8,6 +8,7 @@ import io.walrus.metadata.CompactionCommand;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GiveUpSegment;
+import io.walrus.metadata.InGeneration;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand;
@@ -95,6 +96,7 @@ final class TypeNames {
                 value = CompactionCommand.PublishCompacted.class,
                 name = "publish-compacted"),
         @JsonSubTypes.Type(value = CompactionCommand.EndCompaction.class, name = "end-compaction"),
+        @JsonSubTypes.Type(value = InGeneration.class, name = "in-generation"),
         @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier"),
         @JsonSubTypes.Type(value = OperationsCommand.DropReplica.class, name = "drop-replica")
     })
@@ -137,9 +139,6 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isUnused,
             @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = NoLoss.class) Loss loss,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Compacted> compacted) {}
-
-    /** A change to the replicas of a segment that is not compacted, likewise. */
-    record OfReplicaChanges(@JsonInclude(JsonInclude.Include.NON_DEFAULT) long generation) {}
 
     /** A topic with as many replicas as the cluster says, and all its segments, likewise. */
     record OfTopics(

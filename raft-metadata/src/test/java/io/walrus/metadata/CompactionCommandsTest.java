@@ -1,0 +1,155 @@
+package io.walrus.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.metadata.CompactionCommand.BeginCompaction;
+import io.walrus.metadata.CompactionCommand.EndCompaction;
+import io.walrus.metadata.CompactionCommand.InUse;
+import io.walrus.metadata.CompactionCommand.Input;
+import io.walrus.metadata.CompactionCommand.PublishCompacted;
+import io.walrus.metadata.MetadataCommand.ChangeReplica;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.codec.MetadataCodec;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class CompactionCommandsTest {
+
+    private static final String TOPIC = "changes";
+    private static final SegmentId FIRST = new SegmentId(TOPIC, 1);
+    private static final int COUNT = 10;
+
+    private ClusterMetadata state = ClusterMetadata.EMPTY;
+
+    @BeforeEach
+    void compactedTopic() {
+        applied(new MetadataCommand.FoundCluster("c", 1, 1));
+        for (int id = 1; id <= 2; id++) {
+            applied(
+                    new MetadataCommand.RegisterNode(
+                            new NodeMetadata(id, "h:" + id, "h", id, "s" + id, 1), ""));
+        }
+        applied(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY));
+        applied(new MetadataCommand.CreateTopic(TOPIC, Placement.single(1)));
+        var settings =
+                Map.of("cleanup.policy", "compact", TopicSettings.COMPACTION_ENABLED, "true");
+        applied(
+                new PartitionCommand.ChangeSettings(
+                        TOPIC, topic().id(), new TreeMap<>(settings), new TreeSet<>()));
+    }
+
+    @Test
+    void supersededPassCannotPublish() {
+        roll(2);
+        applied(new BeginCompaction(TOPIC, topic().id(), 1));
+        applied(new BeginCompaction(TOPIC, topic().id(), 2));
+
+        assertThat(state.apply(merge(1, 2)).outcome().isApplied()).isFalse();
+        applied(merge(2, 2));
+    }
+
+    @Test
+    void changeOfReplicasMustNameTheGeneration() {
+        roll(2);
+        applied(new BeginCompaction(TOPIC, topic().id(), 1));
+        applied(merge(1, 2));
+        var add = new ChangeReplica(FIRST, topic().id(), new Replica(2, "s2"), true);
+
+        assertThat(state.apply(add).outcome().isApplied()).isFalse();
+        assertThat(state.apply(InGeneration.of(2, add)).outcome().isApplied()).isFalse();
+        applied(InGeneration.of(1, add));
+        assertThat(topic().firstSegment().holders(state)).containsExactly(1, 2);
+    }
+
+    @Test
+    void joinedPartsNeverMakeAnOldPlaceSkip() {
+        int segments = PartLimit.PARTS_MAX + 10;
+        roll(segments);
+        applied(new BeginCompaction(TOPIC, topic().id(), 1));
+        applied(merge(1, segments));
+        applied(new EndCompaction(TOPIC, topic().id(), 1, 0, 0, List.of(new InUse(200, 200))));
+
+        assertThat(topic().firstSegment().parts()).hasSizeLessThan(PartLimit.PARTS_MAX);
+        for (int number = 1; number <= segments; number++) {
+            long now =
+                    topic().partFrom(number)
+                            .orElseThrow()
+                            .storedOffsetOf(new CursorPosition(number, 3));
+            long original = (number - 1L) * COUNT + 3;
+            assertThat(now).isBetween(number == 200 ? original : 0, original);
+        }
+    }
+
+    @Test
+    void formatsOfCompactionStayTheSame() throws IOException {
+        roll(3);
+        long id = topic().id();
+        var codec = new MetadataCodec();
+        var lines = new ArrayList<String>();
+        for (MetadataCommand command :
+                List.of(
+                        new BeginCompaction(TOPIC, id, 1),
+                        merge(1, 2),
+                        InGeneration.of(
+                                1, new ChangeReplica(FIRST, id, new Replica(2, "s2"), true)),
+                        new EndCompaction(
+                                TOPIC, id, 1, 2 * COUNT, 5_000, List.of(new InUse(1, 2))))) {
+            var proposal = new Proposal(new ProposalId(1, "s1", lines.size() + 1), command);
+            byte[] encoded = codec.encodeProposal(proposal);
+            assertThat(codec.decodeProposal(encoded)).isEqualTo(proposal);
+            lines.add(new String(encoded, StandardCharsets.UTF_8));
+            applied(command);
+        }
+        assertThat(codec.decodeState(codec.encodeState(state))).isEqualTo(state);
+        lines.add(new String(codec.encodeState(state), StandardCharsets.UTF_8));
+        try (InputStream golden =
+                getClass().getResourceAsStream("/format-1/compaction-level-9.jsonl")) {
+            assertThat(new String(golden.readAllBytes(), StandardCharsets.UTF_8).lines())
+                    .containsExactlyElementsOf(lines);
+        }
+    }
+
+    private void roll(int segments) {
+        for (int number = 1; number <= segments; number++) {
+            applied(
+                    new MetadataCommand.RollOver(
+                            new SegmentId(TOPIC, number),
+                            topic().epoch(),
+                            "s1",
+                            COUNT,
+                            CursorPosition.START,
+                            Placement.single(1)));
+        }
+    }
+
+    /** Merges the first segments, and leaves one record in each. */
+    private PublishCompacted merge(long generation, int segments) {
+        List<SegmentMetadata> inputs = topic().segments().subList(0, segments);
+        return new PublishCompacted(
+                TOPIC,
+                topic().id(),
+                inputs.stream().map(Input::of).toList(),
+                List.of(new Replica(1, "s1")),
+                new Compacted(
+                        generation, segments, 1, Compacted.partsOf(inputs, (start, end) -> true)),
+                new SegmentSize(segments, 100, 1_000, 2_000));
+    }
+
+    private TopicMetadata topic() {
+        return state.topic(TOPIC).orElseThrow();
+    }
+
+    private void applied(MetadataCommand command) {
+        ClusterMetadata.Transition step = state.apply(command);
+        assertThat(step.outcome().isApplied()).as("%s: %s", command, step.outcome()).isTrue();
+        state = step.next();
+    }
+}
