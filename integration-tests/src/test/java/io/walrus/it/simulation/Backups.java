@@ -5,6 +5,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupCommands;
 import io.walrus.cli.backup.BackupCommands.Result;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -45,6 +47,10 @@ final class Backups implements AutoCloseable {
     /** The snapshots whose restore has been started, and may have failed. */
     private final NavigableMap<Integer, Result> restores = new TreeMap<>();
 
+    /** Is restored as well, with the places of its batches that each snapshot must have. */
+    private Optional<CompactedTopic> compacted = Optional.empty();
+
+    private final Map<Integer, List<CursorPosition>> promisedBatches = new HashMap<>();
     private int values;
 
     Backups(Clients clients) {
@@ -58,7 +64,8 @@ final class Backups implements AutoCloseable {
         commands = new BackupCommands(dir);
     }
 
-    void start() {
+    void start(Optional<CompactedTopic> alsoRestored) {
+        compacted = alsoRestored;
         clients.insist(new Command.Register(TOPIC));
         clients.repeat(400, this::append);
         clients.repeat(6_000, () -> clients.connect().send(new Command.Roll(TOPIC)));
@@ -82,12 +89,15 @@ final class Backups implements AutoCloseable {
 
     private Future<Result> backUp() {
         Map<CursorPosition, String> before = Map.copyOf(acknowledged);
+        List<CursorPosition> batches =
+                compacted.map(CompactedTopic::acknowledged).orElse(List.of());
         return BlockingClient.start(clients, commands::backUp)
                 .onSuccess(
                         result -> {
                             time.note("the backup ends with snapshot " + result.snapshot());
                             if (result.isDone()) {
                                 promised.put(result.snapshot(), before);
+                                promisedBatches.put(result.snapshot(), batches);
                             }
                             if (result.messages().contains("lost or replaced")
                                     || result.messages().contains("was replaced")) {
@@ -111,8 +121,13 @@ final class Backups implements AutoCloseable {
         return TOPIC + "-" + snapshot;
     }
 
+    private static String compactedNameFor(int snapshot) {
+        return CompactedTopic.TOPIC + "-" + snapshot;
+    }
+
     private Future<Result> restore(int snapshot) {
-        Map<String, String> names = Map.of(TOPIC, nameFor(snapshot));
+        Map<String, String> names = new TreeMap<>(Map.of(TOPIC, nameFor(snapshot)));
+        compacted.ifPresent(topic -> names.put(CompactedTopic.TOPIC, compactedNameFor(snapshot)));
         return BlockingClient.start(clients, link -> commands.restore(link, snapshot, names))
                 .onSuccess(result -> restores.put(snapshot, result));
     }
@@ -130,6 +145,7 @@ final class Backups implements AutoCloseable {
         }
         Map<CursorPosition, StoredRecord> source = read(clients, TOPIC);
         restores.keySet().forEach(one -> compare(one, read(clients, nameFor(one)), source));
+        restores.keySet().forEach(one -> compareCompacted(one, clients, compactedNameFor(one)));
         if (time.chance(0.3)) {
             restoreIntoNewCluster(time.between(oldest, promised.lastKey()), source);
         }
@@ -138,10 +154,12 @@ final class Backups implements AutoCloseable {
     private void restoreIntoNewCluster(int snapshot, Map<CursorPosition, StoredRecord> source) {
         var cluster = new Cluster(time, clients.cluster.setup);
         var others = new Clients(cluster);
+        compacted.ifPresent(topic -> cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST));
         cluster.start();
         new Convergence(cluster).await();
         succeed(BlockingClient.start(others, link -> commands.restore(link, snapshot, Map.of())));
         compare(snapshot, read(others, TOPIC), source);
+        compareCompacted(snapshot, others, CompactedTopic.TOPIC);
         new Convergence(cluster).await();
         cluster.machines.forEach(Machine::kill);
     }
@@ -177,6 +195,11 @@ final class Backups implements AutoCloseable {
                                         .formatted(snapshot, found, place, source.get(place)));
                     }
                 });
+    }
+
+    private void compareCompacted(int snapshot, Clients readers, String name) {
+        List<CursorPosition> batches = Objects.requireNonNull(promisedBatches.get(snapshot));
+        compacted.ifPresent(topic -> topic.checkRestored(readers, name, batches));
     }
 
     /** Reads a whole topic. */

@@ -19,7 +19,7 @@ final class ClusterSimulationTest {
 
     private static final int SEEDS =
             Integer.getInteger("walrus.seeds", Boolean.getBoolean("walrus.thorough") ? 10_000 : 12);
-    private static final int REPORTED_MAX = 5;
+    private static final int REPORTED_MAX = 20;
 
     @Test
     void everyRunKeepsItsPromisesAndRecovers() {

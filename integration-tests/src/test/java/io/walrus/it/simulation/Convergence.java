@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
@@ -123,16 +124,21 @@ final class Convergence {
     private Optional<String> replicaFlaw(TopicMetadata topic, SegmentMetadata segment) {
         StoredSegment stored = StoredSegment.of(topic, segment.number());
         long count =
-                segment.count()
-                        .orElseGet(
-                                () ->
-                                        node(segment.leaderNode())
-                                                .store()
-                                                .reads()
-                                                .readableCount(stored));
+                segment.generation() > 0
+                        ? segment.records()
+                        : segment.count()
+                                .orElseGet(
+                                        () ->
+                                                node(segment.leaderNode())
+                                                        .store()
+                                                        .reads()
+                                                        .readableCount(stored));
         Set<List<ByteBuffer>> copies = new HashSet<>();
         for (int holder : segment.holders(cluster.consensus.state())) {
-            List<ByteBuffer> copy = read(node(holder), stored, count);
+            List<ByteBuffer> copy =
+                    segment.generation() > 0
+                            ? readCompacted(node(holder), stored, count)
+                            : read(node(holder), stored, count);
             // A follower that has silently lost the end of an open segment gets it again with the
             // next append.
             if (copy.size() < count && segment.state() == SegmentState.SEALED) {
@@ -165,6 +171,36 @@ final class Convergence {
                     .forEach(entry -> payloads.add(entry.payload()));
         }
         return payloads;
+    }
+
+    /** Returns each survivor with its offset and time. */
+    private List<ByteBuffer> readCompacted(Node node, StoredSegment segment, long count) {
+        List<ByteBuffer> survivors = new ArrayList<>();
+        var sink =
+                new RecordSink() {
+                    @Override
+                    public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
+                        var copy = ByteBuffer.allocate(2 * Long.BYTES + stored.remaining());
+                        return survivors.add(
+                                copy.putLong(offset)
+                                        .putLong(appendedMillis)
+                                        .put(stored.duplicate())
+                                        .flip());
+                    }
+
+                    @Override
+                    public int bytesWanted() {
+                        return 1 << 20;
+                    }
+                };
+        for (int before = -1; before < survivors.size() && survivors.size() < count; ) {
+            before = survivors.size();
+            long from = before == 0 ? 0 : survivors.get(before - 1).getLong(0) + 1;
+            time.runUntil(
+                    node.store().reads().read(segment, from, sink).toCompletableFuture()::isDone,
+                    Node.RPC_MILLIS);
+        }
+        return List.copyOf(survivors);
     }
 
     private Node node(int id) {

@@ -1,6 +1,7 @@
 package io.walrus.it.simulation;
 
 import io.vertx.core.Future;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -42,9 +44,18 @@ final class KafkaPartition {
     private final NavigableMap<Long, TopicRecord> reported = new TreeMap<>();
     private final List<Gap> skipped = new ArrayList<>();
     private final List<KafkaReader> readers = new ArrayList<>();
+    private final Optional<KeyedLog> compacted;
     private boolean isHealthy;
 
     KafkaPartition(RecordClients records, KafkaPorts ports) {
+        this(records, ports, Optional.empty());
+    }
+
+    /**
+     * @param compacted judges the records and holes that consumers find, instead of {@link #check}
+     */
+    KafkaPartition(RecordClients records, KafkaPorts ports, Optional<KeyedLog> compacted) {
+        this.compacted = compacted;
         this.records = records;
         this.ports = ports;
         this.time = records.clients.time;
@@ -112,6 +123,25 @@ final class KafkaPartition {
                 () -> "offset %d was %s, and is now %s".formatted(offset, before, record));
     }
 
+    /** Returns what notes the records in the reply to a fetch that is sent to a node now. */
+    BiConsumer<Long, TopicRecord> startFetch(int nodeId) {
+        long knownMillis = compacted.map(log -> log.knownMillis(nodeId)).orElse(0L);
+        return (offset, record) -> {
+            report(offset, record);
+            compacted.ifPresent(
+                    log ->
+                            log.present(
+                                    "Kafka's consumer on node " + nodeId,
+                                    () -> offset,
+                                    record,
+                                    knownMillis));
+        };
+    }
+
+    Optional<CursorPosition> placeOf(long offset) {
+        return compacted.isPresent() ? compacted.get().placeOf(offset) : records.placeOf(offset);
+    }
+
     /** The offset after the last record that a client has been told of. */
     long reportedEnd() {
         return reported.isEmpty() ? 0 : reported.lastKey() + 1;
@@ -120,6 +150,7 @@ final class KafkaPartition {
     /** Notes that a consumer has passed over the offsets in {@code [from, end)}. */
     void skip(long from, long end) {
         skipped.add(new Gap(from, end));
+        compacted.ifPresent(log -> log.gone("Kafka's consumer", () -> from, () -> end));
     }
 
     /** Once the faults are over, every consumer must reach the end and commit it. */

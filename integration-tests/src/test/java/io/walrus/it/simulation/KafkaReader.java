@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -137,15 +138,17 @@ final class KafkaReader {
                                         new FetchRequestData.FetchTopic()
                                                 .setTopic(partition.topic)
                                                 .setPartitions(List.of(wanted))));
+        BiConsumer<Long, TopicRecord> sink = partition.startFetch(link.nodeId);
         return link.send(request, 12, FetchResponseData.class)
                 .compose(
                         reply ->
                                 reply.isEmpty()
                                         ? Future.succeededFuture()
-                                        : fetched(link, reply.get()));
+                                        : fetched(link, reply.get(), sink));
     }
 
-    private Future<Void> fetched(KafkaLink link, FetchResponseData reply) {
+    private Future<Void> fetched(
+            KafkaLink link, FetchResponseData reply, BiConsumer<Long, TopicRecord> sink) {
         FetchResponseData.PartitionData result = reply.responses().get(0).partitions().get(0);
         if (result.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
             return reset(link);
@@ -166,8 +169,11 @@ final class KafkaReader {
                         for (Header header : record.headers()) {
                             read = read.withHeader(header.key(), Buffer.buffer(header.value()));
                         }
-                        consume(record.offset(), read);
+                        skipTo(record.offset());
+                        sink.accept(position++, read);
                     });
+            // A batch may end with holes, or have nothing else.
+            skipTo(batch.nextOffset());
         }
         partition.expect(
                 result.highWatermark() >= position,
@@ -178,15 +184,14 @@ final class KafkaReader {
         return Future.succeededFuture();
     }
 
-    private void consume(long offset, TopicRecord record) {
+    private void skipTo(long offset) {
         partition.expect(
                 offset >= position,
                 () -> "a consumer at %d got offset %d".formatted(position, offset));
         if (offset > position) {
             partition.skip(position, offset);
         }
-        partition.report(offset, record);
-        position = offset + 1;
+        position = offset;
     }
 
     /** Only a trim may take a consumer's position out of range. */

@@ -93,7 +93,6 @@ final class KafkaWriter implements RecordProducer.Route {
                             // The place is unknown while the batch's segment is sealing; the
                             // producer then resends.
                             return partition
-                                    .records
                                     .placeOf(result.baseOffset())
                                     .<Reply>map(
                                             place ->

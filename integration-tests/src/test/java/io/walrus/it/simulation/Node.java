@@ -92,7 +92,8 @@ final class Node {
                         setup.segmentEntries(),
                         1 << 20,
                         1,
-                        setup.backend());
+                        setup.backend(),
+                        setup.rewriting().packingOf(process.id));
         this.store =
                 new SegmentStore(
                         options,
@@ -111,6 +112,11 @@ final class Node {
                 SimulatedWal.open(
                         scaledDown(log), disk, new EngineTasks(), cluster.time.random().nextLong());
         return wal;
+    }
+
+    /** The names of all streams in the log. */
+    Set<String> streams() {
+        return Objects.requireNonNull(wal).topics();
     }
 
     /** Syncs and closes the log of a process that has ended; returns whether that succeeded. */
@@ -199,7 +205,8 @@ final class Node {
                         process,
                         memory,
                         machine.balance(),
-                        () -> machine.usage(store.stats().bytesOnDisk()));
+                        () -> machine.usage(store.stats().bytesOnDisk()),
+                        cluster.setup.rewriting().cleaning());
         health =
                 new NodeHealthCheck(
                         cluster, member, new HealthCheck.Parts(plane, store, peers, memory));

@@ -70,15 +70,24 @@ final class RecordClients {
     }
 
     RecordProducer newProducer() {
-        return newProducer(
-                () -> {
-                    Clients.Session session = clients.connect();
-                    return Future.succeededFuture(batch -> session.send(batch.request(wireName)));
-                });
+        return newProducer(nativeRoute());
+    }
+
+    RecordProducer.Route nativeRoute() {
+        return () -> {
+            Clients.Session session = clients.connect();
+            return Future.succeededFuture(batch -> session.send(batch.request(wireName)));
+        };
     }
 
     RecordProducer newProducer(RecordProducer.Route route) {
-        producers.add(new RecordProducer(this, producers.size() + 1, route));
+        return newProducer(
+                route,
+                (id, sequence) -> new RecordProducer.Batch("p" + id, id, sequence, batchSize()));
+    }
+
+    RecordProducer newProducer(RecordProducer.Route route, RecordProducer.Source source) {
+        producers.add(new RecordProducer(this, producers.size() + 1, route, source));
         return producers.get(producers.size() - 1);
     }
 

@@ -32,12 +32,19 @@ final class RecordProducer {
         Future<Function<Batch, Future<Reply>>> open();
     }
 
+    /** Creates a producer's next batch. */
+    @FunctionalInterface
+    interface Source {
+        Batch next(long producer, long sequence);
+    }
+
     /** A batch, and the place at which it was first acknowledged. */
     static final class Batch {
         final long producer;
         final long sequence;
         final List<TopicRecord> records;
         @Nullable CursorPosition place;
+        long sentMillis;
 
         /**
          * @param name a prefix that makes the keys unique
@@ -56,9 +63,13 @@ final class RecordProducer {
 
         /** One record without a number. */
         Batch(TopicRecord record) {
-            this.producer = 0;
-            this.sequence = 0;
-            this.records = List.of(record);
+            this(0, 0, List.of(record));
+        }
+
+        Batch(long producer, long sequence, List<TopicRecord> records) {
+            this.producer = producer;
+            this.sequence = sequence;
+            this.records = records;
         }
 
         private static TopicRecord record(String key, int index) {
@@ -84,6 +95,7 @@ final class RecordProducer {
     private final RecordClients partition;
     private final long id;
     private final Route route;
+    private final Source source;
     private long nextSequence;
 
     /** The number of batches at the start that are all acknowledged. */
@@ -91,10 +103,11 @@ final class RecordProducer {
 
     private boolean hasGivenUp;
 
-    RecordProducer(RecordClients partition, long id, Route route) {
+    RecordProducer(RecordClients partition, long id, Route route, Source source) {
         this.partition = partition;
         this.id = id;
         this.route = route;
+        this.source = source;
     }
 
     /** Adds a few batches, and sends all that are not acknowledged on one connection. */
@@ -102,12 +115,17 @@ final class RecordProducer {
         Timeline time = partition.clients.time;
         int room = IN_FLIGHT_MAX - (batches.size() - acknowledged);
         for (int left = Math.min(room, time.oneOf(List.of(1, 1, 1, 2, 4))); left > 0; left--) {
-            var batch = new Batch("p" + id, id, nextSequence, partition.batchSize());
+            Batch batch = source.next(id, nextSequence);
+            batch.sentMillis = time.millis();
             batches.add(batch);
             nextSequence += batch.records.size();
         }
-        return sendFrom(
-                time.chance(0.3) ? Math.max(0, batches.size() - IN_FLIGHT_MAX) : acknowledged);
+        return time.chance(0.3) ? resendAcknowledged() : resend();
+    }
+
+    /** Sends the last batches again, whether or not they are acknowledged. */
+    Future<?> resendAcknowledged() {
+        return sendFrom(Math.max(0, batches.size() - IN_FLIGHT_MAX));
     }
 
     Future<?> resend() {

@@ -1,5 +1,7 @@
 package io.walrus.it.simulation;
 
+import io.walrus.node.compaction.CleanerOptions;
+import io.walrus.node.storage.PackOptions;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import java.time.Duration;
@@ -18,9 +20,47 @@ record Setup(
         int segmentEntries,
         Risk risk,
         Rebalancing rebalancing,
-        int zones) {
+        int zones,
+        Rewriting rewriting) {
 
     static final int REPLICAS = 3;
+
+    /**
+     * How the nodes compress and compact.
+     *
+     * @param nodeWithoutZstd the id of a node that lacks the library; 0 for none
+     */
+    record Rewriting(PackOptions packing, int nodeWithoutZstd, CleanerOptions cleaning) {
+        static final Rewriting AS_IN_PRODUCTION =
+                new Rewriting(PackOptions.DEFAULTS, 0, CleanerOptions.DEFAULTS);
+
+        /** Scales the limits down to the tiny segments of a run. */
+        static Rewriting choose(Timeline time) {
+            int blockBytes = time.oneOf(List.of(100, 400, 4_000));
+            double ratioMax = time.chance(0.8) ? Double.MAX_VALUE : PackOptions.DEFAULTS.ratioMax();
+            return new Rewriting(
+                    new PackOptions(1 << 20, blockBytes, 0, ratioMax, true),
+                    time.oneOf(List.of(0, 0, 1, 2)),
+                    new CleanerOptions(
+                            time.oneOf(List.of(8, 1_000)),
+                            time.oneOf(List.of(2_000, 1 << 20)),
+                            1 << 20));
+        }
+
+        PackOptions packingOf(int nodeId) {
+            return new PackOptions(
+                    packing.bytesPerSecond(),
+                    packing.blockBytes(),
+                    packing.segmentBytesMin(),
+                    packing.ratioMax(),
+                    nodeId != nodeWithoutZstd);
+        }
+
+        /** Whether even a segment that does not get smaller is packed. */
+        boolean packsAll() {
+            return packing.ratioMax() == Double.MAX_VALUE;
+        }
+    }
 
     enum Rebalancing {
         OFF,
@@ -41,6 +81,25 @@ record Setup(
          * stop a topic.
          */
         UNSYNCED_POWER_CUTS
+    }
+
+    Setup(
+            int nodes,
+            FsyncPolicy fsync,
+            Backend backend,
+            int segmentEntries,
+            Risk risk,
+            Rebalancing rebalancing,
+            int zones) {
+        this(
+                nodes,
+                fsync,
+                backend,
+                segmentEntries,
+                risk,
+                rebalancing,
+                zones,
+                Rewriting.AS_IN_PRODUCTION);
     }
 
     static Setup choose(Timeline time) {
@@ -66,7 +125,8 @@ record Setup(
                                 Rebalancing.DEFAULT,
                                 Rebalancing.DEFAULT,
                                 Rebalancing.REQUESTED)),
-                time.oneOf(List.of(0, 0, 0, 0, 2, 3)));
+                time.oneOf(List.of(0, 0, 0, 0, 2, 3)),
+                Rewriting.choose(time));
     }
 
     /** Each check asks every other node, which takes most of the time of a large simulation. */

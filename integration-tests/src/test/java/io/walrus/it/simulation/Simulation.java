@@ -41,6 +41,7 @@ final class Simulation {
     private final List<KafkaPartition> kafka = new ArrayList<>();
     private final List<KafkaEpochs> impatient = new ArrayList<>();
     private final Optional<Backups> backups;
+    private Optional<KafkaPorts> kafkaPorts = Optional.empty();
 
     private Simulation(Timeline time, boolean hasBackups) {
         this.time = time;
@@ -63,7 +64,10 @@ final class Simulation {
         try {
             // Restoring single topics needs the newest level.
             simulation.run(
-                    seed % 3 != 0 || simulation.backups.isPresent(), seed % 5 == 4, seed % 5 == 2);
+                    seed % 3 != 0 || simulation.backups.isPresent(),
+                    seed % 5 == 4,
+                    seed % 5 == 2,
+                    seed % 4 == 1);
         } catch (RuntimeException | AssertionError thrown) {
             var stack = new StringWriter();
             thrown.printStackTrace(new PrintWriter(stack));
@@ -81,15 +85,18 @@ final class Simulation {
                 time.fingerprint());
     }
 
-    private void run(boolean isNew, boolean hasDelays, boolean hasHoles) {
+    private void run(boolean isNew, boolean hasDelays, boolean hasHoles, boolean isCompacted) {
         var convergence = new Convergence(cluster);
         if (isNew) {
             cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
         }
         cluster.start();
         convergence.await();
-        if (!isNew && time.chance(0.5)) {
-            int level = time.between(FeatureLevel.BATCHES, FeatureLevel.NEWEST);
+        if (!isNew && (isCompacted || time.chance(0.5))) {
+            int level =
+                    isCompacted
+                            ? FeatureLevel.NEWEST
+                            : time.between(FeatureLevel.BATCHES, FeatureLevel.NEWEST);
             time.afterMillis(time.between(0, FAULT_MILLIS), () -> cluster.levels.keepAsking(level));
         }
         useOrdinaryTopic();
@@ -104,10 +111,14 @@ final class Simulation {
                         ? Optional.of(new Jobs(clients, "reminders", Setup.REPLICAS))
                         : Optional.empty();
         Optional<SparseTopic> sparse =
-                hasHoles && cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
+                hasHoles
+                                && backups.isEmpty()
+                                && cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
                         ? Optional.of(new SparseTopic(clients))
                         : Optional.empty();
-        backups.ifPresent(Backups::start);
+        Optional<CompactedTopic> compacted =
+                isCompacted ? Optional.of(useCompactedTopic()) : Optional.empty();
+        backups.ifPresent(operator -> operator.start(compacted));
         new Faults(cluster).runFor(FAULT_MILLIS);
         clients.stop();
         time.runUntil(clients::isIdle, DRAIN_MILLIS_MAX);
@@ -124,13 +135,16 @@ final class Simulation {
         groups.forEach(group -> group.drain(DRAIN_MILLIS_MAX));
         jobs.ifPresent(Jobs::check);
         sparse.ifPresent(SparseTopic::check);
+        compacted.ifPresent(CompactedTopic::finish);
         backups.ifPresent(Backups::check);
         convergence.await();
+        StoredStreams.awaitSettled(cluster);
         NodeHealthCheck.awaitHealthy(cluster);
         topics.forEach(topic -> cluster.machines.forEach(topic::scan));
         partitions.forEach(RecordClients::check);
         kafka.forEach(KafkaPartition::check);
         impatient.forEach(KafkaEpochs::check);
+        compacted.ifPresent(CompactedTopic::check);
         cluster.awaitUnusedMemory();
         HistoryChecker.check(clients.history.history()).stream()
                 .filter(this::isPromised)
@@ -230,8 +244,22 @@ final class Simulation {
         }
     }
 
+    private CompactedTopic useCompactedTopic() {
+        var topic = new CompactedTopic(clients);
+        topic.start();
+        if (time.chance(0.5)) {
+            topic.useKafka(kafkaPorts());
+        }
+        return topic;
+    }
+
+    private KafkaPorts kafkaPorts() {
+        kafkaPorts = kafkaPorts.or(() -> Optional.of(new KafkaPorts(cluster)));
+        return kafkaPorts.get();
+    }
+
     private void useKafka(RecordClients shared, RecordClients trimmed) {
-        var ports = new KafkaPorts(cluster);
+        KafkaPorts ports = kafkaPorts();
         kafka.add(new KafkaPartition(shared, ports));
         kafka.add(new KafkaPartition(trimmed, ports));
         var writer = new KafkaWriter(kafka.get(0));

@@ -1,0 +1,91 @@
+package io.walrus.it.simulation;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.StoredSegment;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Checks that the rewriting of segments comes to an end and leaves nothing behind: each replica
+ * stores each sealed segment once, in the packed form.
+ */
+final class StoredStreams {
+
+    private static final int MILLIS_MAX = 120_000;
+
+    private StoredStreams() {}
+
+    /** Runs a cluster without faults or clients until that is so, and fails if it never is. */
+    static void awaitSettled(Cluster cluster) {
+        long end = cluster.time.millis() + MILLIS_MAX;
+        for (Optional<String> flaw = flaw(cluster); flaw.isPresent(); flaw = flaw(cluster)) {
+            if (cluster.time.millis() > end) {
+                throw new AssertionError("long after the last fault, " + flaw.get());
+            }
+            cluster.time.runFor(500);
+        }
+    }
+
+    private static Optional<String> flaw(Cluster cluster) {
+        ClusterMetadata state = cluster.consensus.state();
+        for (Node node : cluster.serving()) {
+            Optional<String> flaw =
+                    leak(node, state)
+                            .or(() -> twin(node))
+                            .or(() -> unpacked(node, state).filter(one -> packsAll(cluster)));
+            if (flaw.isPresent()) {
+                return Optional.of("node %d %s".formatted(node.id(), flaw.get()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean packsAll(Cluster cluster) {
+        return cluster.consensus.state().featureLevel() >= FeatureLevel.RECOVERY
+                && cluster.setup.rewriting().packsAll();
+    }
+
+    private static Optional<String> leak(Node node, ClusterMetadata state) {
+        return node.store().segments().stream()
+                .filter(held -> !held.isAt(node.id(), node.member().holder.storeId(), state))
+                .filter(held -> !mayHaveUncountedEntries(node, held, state))
+                .map(held -> "keeps " + held + ", of which it is not a replica")
+                .min(String::compareTo);
+    }
+
+    /** A node that was left out of a seal keeps what it had written, for as long as the segment. */
+    private static boolean mayHaveUncountedEntries(
+            Node node, StoredSegment held, ClusterMetadata state) {
+        return held.generation() == 0
+                && held.knownIn(state).isPresent()
+                && !node.store().packed().isPacked(held);
+    }
+
+    /** Finds an unfinished packed stream, or an original beside its packed stream. */
+    private static Optional<String> twin(Node node) {
+        Set<String> streams = node.streams();
+        return streams.stream()
+                .filter(name -> name.startsWith("p.") && name.endsWith(".0"))
+                .filter(name -> streams.contains("e" + name.substring(1, name.length() - 2)))
+                .map(name -> "keeps both " + name + " and its original")
+                .min(String::compareTo);
+    }
+
+    private static Optional<String> unpacked(Node node, ClusterMetadata state) {
+        for (TopicMetadata topic : state.topics().values()) {
+            for (SegmentMetadata segment : topic.segments()) {
+                StoredSegment stored = StoredSegment.of(topic, segment.number());
+                if (!topic.isInternal()
+                        && segment.count().orElse(0) > 0
+                        && segment.holders(state).contains(node.id())
+                        && !node.store().packed().isPacked(stored)) {
+                    return Optional.of("has not compressed " + stored);
+                }
+            }
+        }
+        return Optional.empty();
+    }
+}
