@@ -9,6 +9,8 @@ import io.walrus.client.KeyedEntry;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -241,6 +243,31 @@ final class ScriptedPromisesTest {
     }
 
     @Test
+    void coordinatorThatHasNotSeenItsOwnRolloverConfirmsNoAcknowledgement() {
+        run(
+                script -> {
+                    script.clients.insist(groupSettings());
+                    script.append(List.of("job"));
+                    TopicMetadata log = groupLog(script);
+                    Machine former = script.cluster.machine(log.lastSegment().leaderNode());
+                    DiskFaults.stopRaftLog(former);
+                    former.running()
+                            .orElseThrow()
+                            .plane()
+                            .rollOver(StoredSegment.of(log, log.lastSegment().number()));
+                    time.runFor(50);
+                    Machine next =
+                            script.cluster.machine(groupLog(script).lastSegment().leaderNode());
+                    var take = new GroupCommand.Take(TOPIC, GROUP, 1, 1 << 16, HOLD_MILLIS, 0);
+                    var taken = (Reply.Entries) ask(script, next, take);
+
+                    assertThat(ask(script, former, acknowledge(taken.entries().get(0))))
+                            .isInstanceOf(Reply.Err.class);
+                    DiskFaults.repair(former);
+                });
+    }
+
+    @Test
     void entryWaitsForItsKeyAlsoUnderTheNextCoordinator() {
         run(
                 script -> {
@@ -273,17 +300,13 @@ final class ScriptedPromisesTest {
         }
     }
 
-    private void killCoordinator(Script script) {
+    private static TopicMetadata groupLog(Script script) {
         String log = new GroupTopic(script.clients.idOf(TOPIC).orElseThrow(), GROUP).name();
-        int node =
-                script.cluster
-                        .consensus
-                        .state()
-                        .topic(log)
-                        .orElseThrow()
-                        .lastSegment()
-                        .leaderNode();
-        script.cluster.machine(node).kill();
+        return script.cluster.consensus.state().topic(log).orElseThrow();
+    }
+
+    private void killCoordinator(Script script) {
+        script.cluster.machine(groupLog(script).lastSegment().leaderNode()).kill();
         time.runFor(FAILOVER_MILLIS);
     }
 

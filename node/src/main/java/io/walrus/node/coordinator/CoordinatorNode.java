@@ -37,6 +37,9 @@ public interface CoordinatorNode {
     /** Starts or joins the rollover of a segment that this node leads. */
     CompletionStage<Void> rollOver(SegmentId segment);
 
-    /** Returns whether this node holds the lease of an open segment at this moment. */
+    /**
+     * Returns whether this node holds the lease of an open segment at this moment, and has not
+     * begun to roll it over. The next leader may serve before this node's view shows the seal.
+     */
     boolean leads(StoredSegment segment);
 }

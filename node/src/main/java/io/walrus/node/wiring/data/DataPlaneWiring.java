@@ -204,7 +204,7 @@ public final class DataPlaneWiring {
                 new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
         this.transfer =
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
-        var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, gate);
+        var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, store.writers());
         this.coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
         this.committedOffsets =
                 new CommittedOffsets(coordinators, self.nodeId(), metadata, liveNodes);

@@ -17,9 +17,9 @@ import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicReads;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.SegmentWriters;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
-import io.walrus.node.storage.WriteGate;
 import java.util.concurrent.CompletionStage;
 
 /** What groups use of their node, by the ways of all other requests. */
@@ -30,21 +30,21 @@ final class GroupNode implements Groups.Node {
     private final Rollover rollover;
 
     private final SegmentReader reads;
-    private final WriteGate gate;
+    private final SegmentWriters writers;
 
     GroupNode(
             DataPlane plane,
             MetadataService metadata,
             Rollover rollover,
             SegmentReader reads,
-            WriteGate gate) {
+            SegmentWriters writers) {
 
         this.plane = plane;
         this.metadata = metadata;
         this.rollover = rollover;
 
         this.reads = reads;
-        this.gate = gate;
+        this.writers = writers;
     }
 
     @Override
@@ -75,7 +75,7 @@ final class GroupNode implements Groups.Node {
     @Override
     public boolean leads(StoredSegment own) {
         return own.knownIn(metadata.view())
-                .filter(segment -> gate.mayWrite(own.id(), segment.epoch()))
+                .filter(segment -> writers.isTopicEnd(own, segment.epoch()))
                 .isPresent();
     }
 
