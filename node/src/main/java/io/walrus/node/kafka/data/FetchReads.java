@@ -1,5 +1,6 @@
 package io.walrus.node.kafka.data;
 
+import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.kafka.api.KafkaServices;
@@ -10,6 +11,7 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,8 +20,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * Fills the batches of fetches, and reads ahead for consumers that are catching up.
  *
  * <p>A consumer sends its next fetch only when it has processed the last reply, so the node
- * prepares that reply in the meantime. Acknowledged entries never change, which keeps a prepared
- * reply valid for any consumer that asks for the same offset. Any thread may call.
+ * prepares that reply in the meantime. Only compaction changes acknowledged entries, so until its
+ * next pass a prepared reply is valid for any consumer that asks for the same offset. Any thread
+ * may call.
  */
 final class FetchReads {
 
@@ -29,7 +32,11 @@ final class FetchReads {
     /** What to read of a partition: the entries before {@code end}, up to {@code bytesMax}. */
     record Range(TopicMetadata partition, long end, int bytesMax) {}
 
-    private record Start(long topicId, long topicOffset) {}
+    private record Start(long topicId, Optional<CompactionState> passes, long topicOffset) {
+        Start(TopicMetadata partition, long topicOffset) {
+            this(partition.id(), partition.compaction(), topicOffset);
+        }
+    }
 
     private record Ahead(CompletableFuture<FetchedRecords> records, Reservation memory) {}
 
@@ -56,7 +63,7 @@ final class FetchReads {
         Ahead ahead =
                 records.bytes() > 0
                         ? null
-                        : prepared.remove(new Start(range.partition().id(), records.nextOffset()));
+                        : prepared.remove(new Start(range.partition(), records.nextOffset()));
         if (ahead == null) {
             return CompletableFuture.completedStage(records);
         }
@@ -73,10 +80,11 @@ final class FetchReads {
 
     /** Starts to read from an offset, unless that would take the memory of the node's groups. */
     void readAhead(Range range, long topicOffset) {
-        if (budget.freeBytes() - range.bytesMax() < budget.limitBytes() / 2) {
+        if (budget.freeBytes() - range.bytesMax() < budget.limitBytes() / 2
+                || range.partition().compaction().filter(CompactionState::isRunning).isPresent()) {
             return;
         }
-        var start = new Start(range.partition().id(), topicOffset);
+        var start = new Start(range.partition(), topicOffset);
         var ahead = new Ahead(new CompletableFuture<>(), budget.newReservation());
         if (prepared.putIfAbsent(start, ahead) != null) {
             ahead.memory().close();
