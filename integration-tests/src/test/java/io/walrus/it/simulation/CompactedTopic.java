@@ -197,7 +197,7 @@ final class CompactedTopic {
         long end = endOf(clients, TOPIC);
         log.learn(batches(), end);
         log.checkTable("the topic", survivors, end);
-        readers.finish(end, survivors);
+        readers.finish(end);
         kafka.ifPresent(KafkaPartition::finish);
     }
 

@@ -251,7 +251,7 @@ final class KeyedReaders {
     }
 
     /** Once the faults are over, every reader must get to the end. */
-    void finish(long end, List<StoredRecord> survivors) {
+    void finish(long end) {
         for (Machine machine : clients.cluster.machines) {
             byOffset.moveTo(CursorPosition.START, () -> 0);
             readToEnd(byOffset, machine, end);
@@ -259,8 +259,11 @@ final class KeyedReaders {
         readToEnd(atCursor, clients.cluster.anyMachine(), end);
         insist("the shared cursor", () -> get().map(reply -> reply instanceof Reply.Empty));
         insist("the group", () -> work().compose(reply -> isGroupDone()));
+        // A tombstone may have expired while the group was working, so the topic is read now.
         List<StoredRecord> skipped =
-                survivors.stream().filter(stored -> !worked.contains(idOf(stored))).toList();
+                Backups.read(clients, topic).values().stream()
+                        .filter(stored -> !worked.contains(idOf(stored)))
+                        .toList();
         expect(skipped.isEmpty(), () -> "the group has skipped " + skipped);
     }
 
