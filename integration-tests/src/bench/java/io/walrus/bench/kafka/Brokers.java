@@ -20,6 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.commons.io.FileUtils;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -27,6 +29,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** A new cluster of Walrus nodes or Kafka brokers on loopback. Closing it deletes its data. */
@@ -50,6 +53,7 @@ final class Brokers implements AutoCloseable {
     private final Path dir;
     private final int[] ports;
     private final List<Process> processes = new ArrayList<>();
+    private final String clusterId = Uuid.randomUuid().toString();
     private final Admin admin;
     private int topicCount;
 
@@ -94,9 +98,8 @@ final class Brokers implements AutoCloseable {
 
     /** Starts all nodes at once, and waits until they have formed a cluster. */
     void start(boolean usesClassArchive) throws IOException, InterruptedException {
-        String clusterId = Uuid.randomUuid().toString();
         for (int node = 0; node < nodes; node++) {
-            Path data = Files.createDirectory(dir.resolve("node" + node));
+            Path data = Files.createDirectories(dir.resolve("node" + node));
             ProcessBuilder command =
                     kind == Kind.WALRUS
                             ? walrus(node, data)
@@ -118,6 +121,21 @@ final class Brokers implements AutoCloseable {
             }
             Thread.sleep(20);
         }
+    }
+
+    /** Stops the nodes, evicts their files from the page cache, and starts them again. */
+    void restartCold() throws IOException, InterruptedException {
+        processes.forEach(Process::destroy);
+        for (Process process : processes) {
+            process.waitFor();
+        }
+        processes.clear();
+        syncDisk();
+        String evict = "find \"$0\" -type f -exec dd if={} iflag=nocache count=0 status=none ';'";
+        if (new ProcessBuilder("sh", "-c", evict, dir.toString()).start().waitFor() != 0) {
+            throw new IOException("GNU dd could not evict the files of " + dir);
+        }
+        start(true);
     }
 
     private boolean isFormed() throws InterruptedException {
@@ -170,9 +188,10 @@ final class Brokers implements AutoCloseable {
     /**
      * Creates a topic on all nodes, and returns once each partition has acknowledged one record.
      */
-    String createTopic(int partitions) throws ExecutionException, InterruptedException {
+    String createTopic(int partitions, Map<String, String> settings)
+            throws ExecutionException, InterruptedException {
         String topic = "bench-" + ++topicCount;
-        Map<String, String> configs = new HashMap<>();
+        Map<String, String> configs = new HashMap<>(settings);
         if (kind == Kind.KAFKA) {
             configs.put("min.insync.replicas", Integer.toString(nodes / 2 + 1));
             if (isDurable) {
@@ -192,6 +211,30 @@ final class Brokers implements AutoCloseable {
         return topic;
     }
 
+    void configure(String topic, Map<String, String> settings)
+            throws ExecutionException, InterruptedException {
+        List<AlterConfigOp> changes = new ArrayList<>();
+        settings.forEach(
+                (name, value) ->
+                        changes.add(
+                                new AlterConfigOp(
+                                        new ConfigEntry(name, value), AlterConfigOp.OpType.SET)));
+        admin.incrementalAlterConfigs(
+                        Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), changes))
+                .all()
+                .get();
+    }
+
+    /** Returns the size of the topic on the first node, as DescribeLogDirs reports it. */
+    long storedBytes(String topic) throws ExecutionException, InterruptedException {
+        return admin.describeLogDirs(List.of(1)).allDescriptions().get().values().stream()
+                .flatMap(dirs -> dirs.values().stream())
+                .flatMap(logDir -> logDir.replicaInfos().entrySet().stream())
+                .filter(replica -> replica.getKey().topic().equals(topic))
+                .mapToLong(replica -> replica.getValue().size())
+                .sum();
+    }
+
     /** Returns the number of records in the topic, apart from those of {@link #createTopic}. */
     long recordCount(String topic, int partitions) throws ExecutionException, InterruptedException {
         Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
@@ -206,6 +249,10 @@ final class Brokers implements AutoCloseable {
     /** Deletes the topic and flushes the page cache, so that the next run finds an idle disk. */
     void deleteTopic(String topic) throws ExecutionException, InterruptedException, IOException {
         admin.deleteTopics(List.of(topic)).all().get();
+        syncDisk();
+    }
+
+    void syncDisk() throws IOException, InterruptedException {
         new ProcessBuilder("sync", "--file-system", dir.toString()).start().waitFor();
     }
 

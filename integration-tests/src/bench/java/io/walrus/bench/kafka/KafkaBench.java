@@ -107,6 +107,11 @@ public final class KafkaBench {
                     }
                 }
             }
+            List<KafkaRow> sealed =
+                    rows.stream().filter(row -> row.measure().isOfSealedData()).toList();
+            if (!sealed.isEmpty()) {
+                new SealedDataRows(options, sealed, this::report).measure();
+            }
             return true;
         } catch (Exception failure) {
             failure.printStackTrace(progress);
@@ -120,6 +125,7 @@ public final class KafkaBench {
                 workloads(
                         row ->
                                 !row.measure().needsNewServers()
+                                        && !row.measure().isOfSealedData()
                                         && row.workload().nodes() == nodes
                                         && row.workload().isDurable() == isDurable);
         if (workloads.isEmpty()) {
@@ -171,7 +177,7 @@ public final class KafkaBench {
                         Math.max(
                                 FIRST_RUN_RECORDS,
                                 lastRate == null ? 0 : (long) (lastRate * options.seconds)));
-        String topic = brokers.createTopic(workload.partitions());
+        String topic = brokers.createTopic(workload.partitions(), Map.of());
         long cpuBefore = brokers.cpuNanos();
         double rate = produce(brokers, topic, workload, records);
         lastRates.put(run, rate);
@@ -234,7 +240,7 @@ public final class KafkaBench {
                 new Brokers(Brokers.Kind.WALRUS, workload.nodes(), workload.isDurable(), options)) {
             long start = System.nanoTime();
             brokers.start(false);
-            brokers.createTopic(workload.partitions());
+            brokers.createTopic(workload.partitions(), Map.of());
             report(brokers, Measure.FIRST_START, workload, secondsSince(start) * 1000, "");
         }
     }
@@ -247,7 +253,7 @@ public final class KafkaBench {
                 new Brokers(system, workload.nodes(), workload.isDurable(), options)) {
             long start = System.nanoTime();
             brokers.start(true);
-            String topic = brokers.createTopic(workload.partitions());
+            brokers.createTopic(workload.partitions(), Map.of());
             double millis = secondsSince(start) * 1000;
             report(brokers, Measure.START, workload, millis, "");
             if (system == Brokers.Kind.KAFKA) {
@@ -255,17 +261,6 @@ public final class KafkaBench {
                 report(brokers, Measure.FIRST_START, workload, millis, "");
             }
             reportMemory(brokers, Measure.MEMORY_IDLE, workload);
-            if (isSelected(Measure.DISK, workload)) {
-                long before = brokers.diskBytes();
-                long records = recordsMax() / 2;
-                produce(brokers, topic, workload, records);
-                report(
-                        brokers,
-                        Measure.DISK,
-                        workload,
-                        100.0 * (brokers.diskBytes() - before) / (records * tools.payloadBytes()),
-                        "");
-            }
         }
     }
 
@@ -286,7 +281,7 @@ public final class KafkaBench {
             results.add(row, brokers.kind, score);
             progress.printf(
                     Locale.ROOT,
-                    "%s %s: %,.0f %s%s%n",
+                    "%s %s: %,.1f %s%s%n",
                     row.name(),
                     brokers.kind.label(),
                     score,

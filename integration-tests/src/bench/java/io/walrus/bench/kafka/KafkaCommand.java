@@ -28,7 +28,8 @@ public final class KafkaCommand {
                     // start.
                     "controller.quorum.election.timeout.ms=1000",
                     "controller.quorum.fetch.timeout.ms=2000",
-                    // Neither delay is measured, but both would make the suite take longer.
+                    // None of these delays is measured, but they would make the suite take longer.
+                    "log.cleaner.backoff.ms=100",
                     "group.initial.rebalance.delay.ms=0",
                     "log.segment.delete.delay.ms=0");
 
@@ -55,6 +56,10 @@ public final class KafkaCommand {
         command.addAll(jvmOptions);
         KAFKA_SETTINGS.forEach(
                 setting -> command.add("-D" + KafkaBrokerMain.SETTING_PREFIX + setting));
+        if (ports.length == 1) {
+            // A restarted broker cannot register until its previous session has expired.
+            command.add("-D" + KafkaBrokerMain.SETTING_PREFIX + "broker.session.timeout.ms=9000");
+        }
         command.addAll(
                 List.of(
                         "-cp",

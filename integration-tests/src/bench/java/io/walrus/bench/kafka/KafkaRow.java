@@ -20,7 +20,13 @@ record KafkaRow(Measure measure, Workload workload) {
         MEMORY_IDLE("memory-idle-n%d", "MiB per node", 0.5),
         MEMORY_BUSY("memory-busy-n%d", "MiB per node", 0.5),
         MEMORY_ANONYMOUS("memory-anonymous-n%d", "MiB per node", Double.NaN),
-        DISK("disk-%3$s", "% of the payload", Double.NaN);
+        DISK("disk-%3$s", "% of the payload", 1.2),
+        COLD_READ("cold-read", "records/s", 1),
+        P99_COMPRESSING("p99-compressing", "% of the p99 without", Double.NaN),
+        P99_COMPACTING("p99-compacting", "% of the p99 without", Double.NaN),
+        COMPACT("compact-10m", "ms", 1),
+        COMPACT_MORE_RECORDS("compact-100m", "ms", Double.NaN),
+        COMPACT_MORE_KEYS("compact-100m-keys-10m", "ms", Double.NaN);
 
         private final String nameFormat;
         final String unit;
@@ -33,11 +39,15 @@ record KafkaRow(Measure measure, Workload workload) {
         }
 
         boolean isRate() {
-            return this == DURABLE || this == PRODUCE || this == CONSUME;
+            return this == DURABLE || this == PRODUCE || this == CONSUME || this == COLD_READ;
         }
 
         boolean needsNewServers() {
-            return this == START || this == FIRST_START || this == MEMORY_IDLE || this == DISK;
+            return this == START || this == FIRST_START || this == MEMORY_IDLE;
+        }
+
+        boolean isOfSealedData() {
+            return compareTo(DISK) >= 0;
         }
     }
 
@@ -72,7 +82,14 @@ record KafkaRow(Measure measure, Workload workload) {
                                         nodes, partitions, "none", measure.needsNewServers())));
             }
         }
-        rows.add(new KafkaRow(Measure.DISK, new Workload(1, 1, "lz4", false)));
+        for (String codec : List.of("none", "lz4", "zstd")) {
+            rows.add(new KafkaRow(Measure.DISK, new Workload(1, 1, codec, false)));
+        }
+        for (Measure measure : Measure.values()) {
+            if (measure.isOfSealedData() && measure != Measure.DISK) {
+                rows.add(new KafkaRow(measure, new Workload(1, 1, "none", false)));
+            }
+        }
         return rows;
     }
 

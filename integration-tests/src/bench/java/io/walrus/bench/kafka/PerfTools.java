@@ -144,7 +144,7 @@ final class PerfTools {
     }
 
     /** Returns a JSON event with repeated field names and random values, as real events have. */
-    private static String orderEvent(Random random, int bytes) {
+    static String orderEvent(Random random, int bytes) {
         StringBuilder json =
                 new StringBuilder(
                         "{\"id\":\"%s\",\"time\":%d,\"state\":\"%s\",\"items\":["

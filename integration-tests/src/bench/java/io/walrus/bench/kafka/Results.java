@@ -34,14 +34,15 @@ final class Results {
                 new StringBuilder(
                         "| Row | Unit | Walrus | Kafka | Walrus ÷ Kafka | Target |\n|---|---|---:|---:|---:|---|\n");
         for (KafkaRow row : rows) {
+            String format = row.measure() == KafkaRow.Measure.DISK ? "%.1f" : "%,.0f";
             table.append(
                     String.format(
                             Locale.ROOT,
                             "| `%s` | %s | %s | %s | %s | %s |%n",
                             row.name(),
                             row.measure().unit,
-                            cell("%,.0f", scores(row, Brokers.Kind.WALRUS)),
-                            cell("%,.0f", scores(row, Brokers.Kind.KAFKA)),
+                            cell(format, scores(row, Brokers.Kind.WALRUS)),
+                            cell(format, scores(row, Brokers.Kind.KAFKA)),
                             cell("%.2f", ratios(row)),
                             verdict(row)));
         }

@@ -15,6 +15,15 @@
  *       producing to and consuming from 12 partitions. The latter includes the log files that
  *       Walrus has mapped, which the kernel can reclaim, so {@code memory-anonymous} leaves them
  *       out.
+ *   <li>{@code disk} is the growth of the data directory for 160 MB of distinct events, once they
+ *       are sealed and compressed. The codec is that of the producer that writes to Walrus; Kafka's
+ *       always uses zstd. {@code cold-read} consumes such topics after a restart that has emptied
+ *       the page cache, once another topic has warmed up the JVMs.
+ *   <li>{@code compact} writes keyed events of about 150 bytes with lz4, with 1 million keys unless
+ *       the row names more. It runs from setting {@code cleanup.policy} until the last sealed
+ *       segment is compacted, and then checks that each key has one record.
+ *   <li>{@code p99} appends one record at a time to another topic, 2,000 times per second, first
+ *       without and then during a rewrite.
  * </ul>
  *
  * <p>Each server has {@code -Xmx1g} and otherwise the JVM options of its own start script. Kafka

@@ -1,0 +1,96 @@
+package io.walrus.bench.kafka;
+
+import io.walrus.bench.kafka.KafkaRow.Measure;
+import io.walrus.bench.kafka.KafkaRow.Workload;
+import io.walrus.bench.kafka.SealedData.History;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/** Runs the rows of {@link SealedData}, with the systems taking turns. */
+final class SealedDataRows {
+    private static final long RECORDS = 10_000_000;
+    private static final int KEYS = 1_000_000;
+
+    /** Receives each score. */
+    interface Report {
+        void add(Brokers brokers, Measure measure, Workload workload, double score, String note);
+    }
+
+    private record Server(Brokers brokers, SealedData data) {}
+
+    private final KafkaOptions options;
+    private final List<KafkaRow> rows;
+    private final Report report;
+    private final List<Server> servers = new ArrayList<>();
+
+    SealedDataRows(KafkaOptions options, List<KafkaRow> rows, Report report) {
+        this.options = options;
+        this.rows = rows;
+        this.report = report;
+    }
+
+    void measure() throws Exception {
+        try {
+            for (Brokers.Kind system : options.systems) {
+                var brokers = new Brokers(system, 1, false, options);
+                servers.add(new Server(brokers, new SealedData(brokers)));
+                brokers.start(true);
+                if (rows.stream().anyMatch(row -> row.measure() == Measure.DISK)) {
+                    // The first topic makes either system create files that later ones share.
+                    servers.get(servers.size() - 1).data().diskPercent("none");
+                }
+            }
+            for (KafkaRow row : rows) {
+                if (row.measure() == Measure.COLD_READ) {
+                    prepareColdReads();
+                }
+                for (int round = 0; round < options.rounds; round++) {
+                    for (Server server : servers) {
+                        measure(server, row, round);
+                    }
+                    Collections.reverse(servers);
+                }
+            }
+        } finally {
+            for (Server server : servers) {
+                server.brokers().close();
+            }
+        }
+    }
+
+    private void measure(Server server, KafkaRow row, int round) throws Exception {
+        if (row.measure() == Measure.P99_COMPRESSING
+                && server.brokers().kind == Brokers.Kind.KAFKA) {
+            return;
+        }
+        SealedData data = server.data();
+        double score =
+                switch (row.measure()) {
+                    case DISK -> data.diskPercent(row.workload().codec());
+                    case COLD_READ -> data.read(data.histories().get(round + 1));
+                    case P99_COMPRESSING -> data.p99PercentWhileCompressing();
+                    case P99_COMPACTING -> data.p99PercentWhileCompacting(RECORDS, KEYS);
+                    case COMPACT -> data.compactionMillis(RECORDS, KEYS);
+                    case COMPACT_MORE_RECORDS -> data.compactionMillis(10 * RECORDS, KEYS);
+                    case COMPACT_MORE_KEYS -> data.compactionMillis(10 * RECORDS, 10 * KEYS);
+                    default -> throw new IllegalArgumentException(row.name());
+                };
+        report.add(server.brokers(), row.measure(), row.workload(), score, "");
+    }
+
+    /** Each round reads a topic of its own, and the first topic warms up the JVMs. */
+    private void prepareColdReads() throws Exception {
+        for (Server server : servers) {
+            while (server.data().histories().size() <= options.rounds) {
+                server.data().diskPercent("none");
+            }
+            server.brokers().restartCold();
+            History first = server.data().histories().get(0);
+            long end = System.nanoTime() + (long) (options.warmupSeconds * 1e9);
+            do {
+                server.data().read(first);
+            } while (System.nanoTime() - end < 0);
+        }
+    }
+}
