@@ -1,6 +1,5 @@
 package io.walrus.metadata;
 
-
 /** The rule of cursors: they move to places that exist, and never back by accident. */
 final class Cursors {
     /** The most named cursors of one topic: the state is copied whole and must stay small. */
