@@ -3,6 +3,7 @@ package io.walrus.node;
 import static io.walrus.node.NodeFixture.await;
 import static io.walrus.node.TableViewTest.texts;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.Future;
 import io.walrus.client.Entry;
@@ -19,13 +20,26 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.TopicRecord;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -62,6 +76,7 @@ class CompactedReadsTest {
                         draft -> {
                             draft.segmentEntriesMax = 4;
                             draft.monitorMillis = 100;
+                            draft.kafkaPort = 0;
                         });
     }
 
@@ -170,6 +185,92 @@ class CompactedReadsTest {
         compactTo("0", "1", "last");
 
         assertThat(printed("tail %s -n 2")).containsExactly("1", "last");
+    }
+
+    @Test
+    void tailPassesHolesAfterCompactionWasTurnedOffAndWhileRecordsArrive() {
+        await(client.setPartitions(topic, 2));
+        for (int n = 0; n < 12; n++) {
+            write(topic + "@0", n < 2 ? "k" + n : "x", "" + n);
+        }
+        write(topic + "@0", "x", null);
+        write(topic + "@1", "x", null);
+        await(client.send(new Command.Roll(topic + "@1")));
+        compactTo("0", "1");
+        await(client.configure(topic, new TopicOptions().setCompacted(false)));
+        assertThat(printed("tail %s -n 2")).containsExactly("0", "1");
+
+        // Partition 1 grows while the command searches partition 0.
+        var isWriting = new AtomicBoolean(true);
+        List<TopicRecord> batch = Collections.nCopies(20, TopicRecord.of("x", "later"));
+        CompletableFuture<Void> writer =
+                CompletableFuture.runAsync(
+                        () -> {
+                            while (isWriting.get()) {
+                                await(client.appendRecords(topic + "@1", batch));
+                            }
+                        });
+        try {
+            for (int n = 0; n < 10; n++) {
+                assertThat(printed("tail %s -n 2")).hasSize(2);
+            }
+        } finally {
+            isWriting.set(false);
+            writer.join();
+        }
+    }
+
+    @Test
+    void kafkaAdminFindsAndDeletesRecordsInAMergedSegment() throws Exception {
+        await(client.register(topic));
+        for (int n = 0; n < 20; n++) {
+            TopicRecord record = TopicRecord.of(n % 6 == 2 ? "k" + n : "x", "" + n);
+            await(client.appendRecord(topic, record.withTimestamp(Instant.ofEpochMilli(n))));
+        }
+        write("x", null);
+        compactTo("2", "8", "14");
+        var partition = new TopicPartition(topic, 0);
+        var policy = new ConfigEntry("cleanup.policy", "compact,delete");
+        try (Admin admin =
+                Admin.create(
+                        Map.<String, Object>of(
+                                "bootstrap.servers", "127.0.0.1:" + node.node().kafkaPort()))) {
+            Map<TopicPartition, RecordsToDelete> beforeHole =
+                    Map.of(partition, RecordsToDelete.beforeOffset(5));
+            assertThat(offsetsFoundBy(admin)).containsExactly(0L, 2L, 14L, 21L);
+            assertThatThrownBy(() -> admin.deleteRecords(beforeHole).all().get())
+                    .hasCauseInstanceOf(PolicyViolationException.class);
+
+            admin.incrementalAlterConfigs(
+                            Map.of(
+                                    new ConfigResource(ConfigResource.Type.TOPIC, topic),
+                                    List.of(new AlterConfigOp(policy, AlterConfigOp.OpType.SET))))
+                    .all()
+                    .get();
+            admin.deleteRecords(beforeHole).all().get();
+
+            assertThat(offsetsFoundBy(admin)).containsExactly(5L, 8L, 14L, 21L);
+            assertThat(printed("tail %s")).containsExactly("8", "14");
+        }
+    }
+
+    /** Returns the offsets of the start, the lowest and the highest timestamp, and the end. */
+    private List<Long> offsetsFoundBy(Admin admin) throws Exception {
+        var partition = new TopicPartition(topic, 0);
+        var offsets = new ArrayList<Long>();
+        for (OffsetSpec spec :
+                List.of(
+                        OffsetSpec.earliest(),
+                        OffsetSpec.forTimestamp(0),
+                        OffsetSpec.maxTimestamp(),
+                        OffsetSpec.latest())) {
+            offsets.add(
+                    admin.listOffsets(Map.of(partition, spec))
+                            .partitionResult(partition)
+                            .get()
+                            .offset());
+        }
+        return offsets;
     }
 
     @Test

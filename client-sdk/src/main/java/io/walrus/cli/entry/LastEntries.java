@@ -4,7 +4,6 @@ import io.walrus.cli.connection.EntryQueue;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicEnd;
 import io.walrus.cli.connection.TopicPartitions;
-import io.walrus.client.OffsetRange;
 import io.walrus.client.Place;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
@@ -24,14 +23,16 @@ record LastEntries(Place start, long count) {
             return new LastEntries(start, end.entriesFrom(start));
         }
         WalrusClient client = connection.client();
-        OffsetRange range = connection.retry(() -> client.offsets(name));
+        long startOffset = connection.retry(() -> client.offsets(name)).start();
+        // Entries that were appended after the given end must not count.
+        long endOffset = connection.retry(() -> client.topicOffset(name, end.place()));
         long topicId = TopicPartitions.idIn(end.state());
         var found = new LastEntries(end.place(), 0);
-        long offset = range.end();
+        long offset = endOffset;
         // Offsets may be holes, so ever larger ranges are read and counted.
-        while (found.count < wanted && offset > range.start()) {
-            long step = Math.max(wanted - found.count, range.end() - offset);
-            long from = offset - Math.min(step, offset - range.start());
+        while (found.count < wanted && offset > startOffset) {
+            long step = Math.max(wanted - found.count, endOffset - offset);
+            long from = offset - Math.min(step, offset - startOffset);
             Place start = connection.retry(() -> client.locate(name, from));
             TopicReaderOptions added = EntryQueue.range(name, topicId, start, found.start);
             long count =
