@@ -42,6 +42,9 @@ final class TableLoader {
         boolean isExact = true;
 
         long start;
+
+        /** The topic offset that the latest catch-up waits for. */
+        long target;
     }
 
     /** A moment on both clocks. The monotonic one stops while the machine is suspended. */
@@ -70,7 +73,10 @@ final class TableLoader {
     private long tombstoneMillis;
     private boolean hasPassedHole;
     private boolean needsScan;
-    private long entries;
+
+    /** Counts only entries before a target, so that a busy partition cannot hide a stuck one. */
+    private long awaitedEntries;
+
     private @Nullable TopicReader scanner;
     private @Nullable Throwable stopCause;
 
@@ -116,8 +122,10 @@ final class TableLoader {
         Progress progress = progressOf(entry.partition());
         hasPassedHole |= entry.topicOffset() != progress.next;
         progress.isExact = entry.topicOffset() >= 0;
+        if (progress.next < progress.target) {
+            awaitedEntries++;
+        }
         progress.next = Math.max(progress.next, entry.topicOffset() + 1);
-        entries++;
         rows.apply(entry, reader.partitionCount() == 1);
     }
 
@@ -196,6 +204,7 @@ final class TableLoader {
     /** Completes once the entries of a partition before a topic offset have been applied. */
     private Future<Void> reach(int index, long end) {
         Progress progress = progressOf(index);
+        progress.target = end;
         if (progress.next >= end) {
             return Future.succeededFuture();
         }
@@ -224,7 +233,7 @@ final class TableLoader {
     private final class Wait {
         private final Supplier<Boolean> isOver;
         private final Promise<Void> over = Promise.promise();
-        private long entriesSeen = entries;
+        private long entriesSeen = awaitedEntries;
         private long idleSinceNanos = System.nanoTime();
         private int polls;
 
@@ -238,8 +247,8 @@ final class TableLoader {
         }
 
         private void poll() {
-            if (entries != entriesSeen) {
-                entriesSeen = entries;
+            if (awaitedEntries != entriesSeen) {
+                entriesSeen = awaitedEntries;
                 idleSinceNanos = System.nanoTime();
             }
             if (stopCause != null) {
@@ -250,7 +259,7 @@ final class TableLoader {
                 over.fail(
                         WalrusClientException.notSent(
                                 Kind.TIMED_OUT,
-                                "the table of %s is behind and has received no entry for a minute;"
+                                "the table of %s is behind and has made no progress for a minute;"
                                                 .formatted(topic)
                                         + " check 'walrus cluster health'",
                                 null));

@@ -235,7 +235,9 @@ public final class TableView {
                         result -> {
                             isCatchingUp = false;
                             scheduleCheck();
-                            if (WalrusClientException.hasCode(result.cause(), ErrorCode.NO_TOPIC)) {
+                            // A paused reader would report neither of these.
+                            if (WalrusClientException.hasCode(result.cause(), ErrorCode.NO_TOPIC)
+                                    || WalrusClientException.isClosed(result.cause())) {
                                 fail(result.cause());
                             }
                             next.handle(endCause == null ? result : Future.failedFuture(endCause));

@@ -235,7 +235,7 @@ public final class TopicReader implements ReadStream<Entry> {
     /**
      * Sets the handler for the number of entries that retention removed before this reader reached
      * them. The next entry is the first one that remains. A reader that starts at the beginning of
-     * the topic misses nothing.
+     * the topic misses nothing, and entries that compaction removed do not count.
      */
     public TopicReader missedHandler(@Nullable Handler<Long> handler) {
         missedHandler = handler;

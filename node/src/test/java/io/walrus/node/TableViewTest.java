@@ -243,6 +243,18 @@ class TableViewTest {
     }
 
     @Test
+    void closingTheClientClosesAPausedView() {
+        await(client.register(topic));
+        WalrusClient own = app.connect();
+        TableView table = await(own.table(topic)).pause();
+        write(topic, "a", "1");
+        await(own.close());
+
+        assertThatThrownBy(() -> await(table.catchUp())).hasMessageContaining("closed");
+        assertThatThrownBy(() -> table.get("a")).isInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
     void commandPrintsTheTableSortedOrOneKey() {
         await(client.setPartitions(topic, 2));
         write(topic, "b", "old");
