@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
  * {@code walrus topic export TOPIC FILE}: a topic as lines of JSON.
  *
  * <p>An export refuses a file whose last entry is not in the topic, unless retention or compaction
- * may have removed it.
+ * may have removed it. It fails if compaction may have removed a tombstone that the file needs.
  *
  * <p>If the file ends in an incomplete line, gzip header or gzip member, or in zeros, the export
  * removes that part and resumes. After a wrong checksum, an invalid line or stray bytes, it changes
@@ -101,7 +101,8 @@ public final class TopicExportCommand implements Runnable {
      *
      * @param topicId of the partition that had the name when the export began
      */
-    private record Range(String name, long topicId, Place start, Place end, boolean isCompacted) {}
+    private record Range(
+            String name, long topicId, Place start, Place end, TombstoneDeadline tombstones) {}
 
     @Override
     public void run() {
@@ -174,11 +175,6 @@ public final class TopicExportCommand implements Runnable {
                                                             + " of "
                                                             + file));
         }
-        if (!end.lasts().isEmpty() && ranges.get(0).isCompacted()) {
-            root().note(
-                            "warning: %s is compacted, so if the last export is older than the topic keeps tombstones, the file may keep deleted keys"
-                                    .formatted(partitions.name()));
-        }
         try (ExportFile target = ExportFile.open(Path.of(file), isZipped, end)) {
             if (end.isTorn()) {
                 root().note("removed the incomplete end of " + file);
@@ -195,19 +191,31 @@ public final class TopicExportCommand implements Runnable {
             Map<Integer, EntryLine> lasts) {
         var unmatched = new TreeMap<>(lasts);
         var ranges = new ArrayList<Range>();
+        Instant now = Instant.now();
         for (Map.Entry<String, JsonObject> state : partitions.states(connection).entrySet()) {
             String name = state.getKey();
             long topicId = TopicPartitions.idIn(state.getValue());
             EntryLine last = unmatched.remove(Partition.of(name).index());
-            boolean isCompacted = "on".equals(state.getValue().getString("compaction"));
             Place start =
                     last == null
                             ? start(connection, name, from)
                             : new Place(last.place().segment(), last.place().offset() + 1);
             Place end = connection.retry(() -> connection.client().end(name));
-            var range = new Range(name, topicId, start, end, isCompacted);
+            var range =
+                    new Range(
+                            name,
+                            topicId,
+                            start,
+                            end,
+                            TombstoneDeadline.of(state.getValue(), last, now));
             if (last != null) {
                 checkIsOf(connection, range, last);
+            }
+            if (range.tombstones().wasMissedBefore(now)) {
+                throw new CliFailure(
+                        ExitCode.USAGE,
+                        "%s was compacted after the last entry in %s, which is older than the topic's tombstone retention, so the file could keep deleted keys; nothing was written. Export to a new file"
+                                .formatted(name, file));
             }
             ranges.add(range);
         }
@@ -231,7 +239,9 @@ public final class TopicExportCommand implements Runnable {
             // What the topic keeps begins later; the note at the end says so.
             return;
         }
-        if (there == null && range.isCompacted() && last.place().compareTo(range.end()) < 0) {
+        if (there == null
+                && range.tombstones().applies()
+                && last.place().compareTo(range.end()) < 0) {
             return;
         }
         boolean isSame =
@@ -273,6 +283,7 @@ public final class TopicExportCommand implements Runnable {
                 count += write(connection, rest.get(), subject, out);
                 rest = extension(connection, rest.get());
             }
+            checkTombstones(connection, range);
         }
         root().note(
                         "Exported %s%s."
@@ -288,14 +299,27 @@ public final class TopicExportCommand implements Runnable {
      * before that was read. The export then has to include the later records.
      */
     private static Optional<Range> extension(ServerConnection connection, Range done) {
-        if (!done.isCompacted()) {
+        if (!done.tombstones().applies()) {
             return Optional.empty();
         }
         Place end = connection.retry(() -> connection.client().end(done.name()));
         Place start = done.start().compareTo(done.end()) > 0 ? done.start() : done.end();
         return end.segment() > done.end().segment()
-                ? Optional.of(new Range(done.name(), done.topicId(), start, end, true))
+                ? Optional.of(new Range(done.name(), done.topicId(), start, end, done.tombstones()))
                 : Optional.empty();
+    }
+
+    private static void checkTombstones(ServerConnection connection, Range done) {
+        if (!done.tombstones().applies()) {
+            return;
+        }
+        var state = (Reply.Json) connection.call(new Command.State(done.name()));
+        if (done.tombstones().wasMissedDuring(ServerConnection.json(state), Instant.now())) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "%s was compacted during an export that outlasted its tombstone retention, so the output may keep deleted keys; discard it, and use 'walrus backup' or raise 'walrus topic config --tombstone-retention'"
+                            .formatted(done.name()));
+        }
     }
 
     /** Returns the number of entries. */

@@ -1,0 +1,67 @@
+package io.walrus.cli.transfer;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.output.EntryLine;
+import io.walrus.protocol.ConfigCommand;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells whether the export of a partition may lack a tombstone, so that an import would bring a
+ * deleted key back. A tombstone stays for {@code delete.retention.ms} after its first compaction.
+ *
+ * @param state the partition's STATE before the export
+ * @param since no tombstone that the file needs was compacted before this time
+ */
+record TombstoneDeadline(JsonObject state, Instant since) {
+
+    private static final String COMPACTED = "compacted_segments";
+    private static final Duration RETENTION_DEFAULT = Duration.ofDays(1);
+
+    /**
+     * @param last the partition's last line in the file, if the export resumes
+     */
+    static TombstoneDeadline of(JsonObject state, @Nullable EntryLine last, Instant now) {
+        return last != null && compactedEnd(state) > last.topicOffset() + 1
+                ? new TombstoneDeadline(
+                        state, Objects.requireNonNullElse(last.time(), Instant.EPOCH))
+                : new TombstoneDeadline(state, now);
+    }
+
+    /** Whether the partition has holes, or may get some. */
+    boolean applies() {
+        return "on".equals(state.getString("compaction")) || state.containsKey(COMPACTED);
+    }
+
+    /** Whether a tombstone may have been removed before the export began at that time. */
+    boolean wasMissedBefore(Instant start) {
+        return since.isBefore(start) && hasPassed(start);
+    }
+
+    /** Whether one may have been removed during the export, given the STATE after it. */
+    boolean wasMissedDuring(JsonObject after, Instant end) {
+        return !Objects.equals(state.getValue(COMPACTED), after.getValue(COMPACTED))
+                && hasPassed(end);
+    }
+
+    private boolean hasPassed(Instant now) {
+        String millis =
+                state.getJsonObject("settings", JsonObject.of())
+                        .getString(ConfigCommand.TOMBSTONE_MILLIS, "");
+        Duration retention =
+                millis.matches("\\d+")
+                        ? Duration.ofMillis(Long.parseLong(millis))
+                        : RETENTION_DEFAULT;
+        return Duration.between(since, now).compareTo(retention) >= 0;
+    }
+
+    private static long compactedEnd(JsonObject state) {
+        JsonObject segments = state.getJsonObject(COMPACTED, JsonObject.of());
+        return segments.fieldNames().stream()
+                .mapToLong(number -> segments.getJsonObject(number).getLong("end_offset"))
+                .max()
+                .orElse(0);
+    }
+}
