@@ -142,7 +142,7 @@ public sealed interface BackupCommand extends Command.OfBackups {
      * <p>The payload is a JSON object with the id of the {@code backup} and the {@code step}. The
      * reply is {@code OK}.
      *
-     * <p>Both forms of {@code begin} have {@code compacted} set to true if a segment is, and are
+     * <p>Both forms of {@code begin} have {@code compacted} set to true if a partition is, and are
      * then refused below feature level 9. These are the steps:
      *
      * <ul>

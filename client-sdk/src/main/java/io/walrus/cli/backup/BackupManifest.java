@@ -162,8 +162,9 @@ record BackupManifest(
                     .sum();
         }
 
+        /** Whether compaction has begun, even if it has not had to rewrite a segment. */
         boolean isCompacted() {
-            return segments().stream().anyMatch(Segment::isCompacted);
+            return pass() > 0 || segments().stream().anyMatch(Segment::isCompacted);
         }
 
         /** Whether it has the segment of another snapshot, and no compaction lies between them. */

@@ -216,6 +216,29 @@ final class ScriptedCompactedBackupsTest {
                 });
     }
 
+    @Test
+    void topicThatLostNothingInItsPassesIsRefusedBelowTheLevelBeforeAnythingIsCopied() {
+        run(
+                script -> {
+                    put(script.clients, "a=1", "b=1");
+                    time.runFor(5_000);
+                    TopicMetadata cleaned = topic(script.clients, TOPIC);
+                    assertThat(cleaned.compaction()).isPresent();
+                    assertThat(cleaned.segments()).allMatch(one -> one.generation() == 0);
+                    backUp(script, script.clients.connect()::send);
+
+                    var cluster = new Cluster(time, script.cluster.setup);
+                    var others = new Clients(cluster);
+                    cluster.start();
+                    new Convergence(cluster).await();
+
+                    assertThat(restore(others, dir, 1, Map.of()).messages())
+                            .contains("walrus cluster upgrade");
+                    assertThat(cluster.consensus.state().restore()).isEmpty();
+                    cluster.machines.forEach(Machine::kill);
+                });
+    }
+
     /** The golden directory is a backup of the topic that {@link #fill} writes. */
     @Test
     void goldenBackupNeedsTheUpgradeAndIsWrittenAgainUnchanged(@TempDir Path golden)
