@@ -210,6 +210,35 @@ final class ScriptedPlacesTest {
     }
 
     @Test
+    void kafkaConsumerGetsNoRecordThatWasReadAheadBeforeAPassRemovedIt() {
+        run(
+                1,
+                script -> {
+                    String value = "x".repeat(100);
+                    put(script, "a", value);
+                    put(script, "b", value);
+                    put(script, "b", null);
+                    roll(script);
+                    var ports = new KafkaPorts(script.cluster);
+                    time.runFor(2_000);
+                    KafkaLink kafka = ports.connect(topic(script).lastSegment().leaderNode());
+                    assertThat(ScriptedHolesTest.fetch(script, kafka, TOPIC, 0, 200))
+                            .flatMap(batch -> Utils.toList(batch.iterator()))
+                            .map(record -> record.offset())
+                            .containsExactly(0L);
+
+                    pause(script, 0);
+                    time.runFor(800);
+                    assertThat(topic(script).firstSegment().records()).isEqualTo(2);
+
+                    assertThat(ScriptedHolesTest.fetch(script, kafka, TOPIC, 1, 200))
+                            .flatMap(batch -> Utils.toList(batch.iterator()))
+                            .map(record -> record.offset())
+                            .containsExactly(2L);
+                });
+    }
+
+    @Test
     void trimInAMergedSegmentStartsTheTopicAtThatOffset() {
         runCompacted(
                 script -> {
