@@ -93,19 +93,26 @@ public final class SettingsChange {
         }
     }
 
-    /** The rule changes first, so that a topic never looks compacted while it can lose records. */
+    /**
+     * The rule changes first, so that a topic never looks compacted while it can lose records. The
+     * exception is {@code unread} without a limit, which removes what has been read unless the
+     * topic is only compacted.
+     */
     private static List<MetadataCommand> commands(
             TopicMetadata topic, SortedMap<String, String> stored, Optional<RetentionRule> rule) {
         List<MetadataCommand> commands = new ArrayList<>();
-        if (!rule.equals(topic.retention())) {
-            commands.add(new MetadataCommand.SetRetention(topic.name(), topic.id(), rule));
-        }
         SortedSet<String> removed = new TreeSet<>(topic.settings().keySet());
         removed.removeAll(stored.keySet());
         SortedMap<String, String> set = new TreeMap<>(stored);
         set.entrySet().removeAll(topic.settings().entrySet());
         if (!set.isEmpty() || !removed.isEmpty()) {
             commands.add(new ChangeSettings(topic.name(), topic.id(), set, removed));
+        }
+        if (!rule.equals(topic.retention())) {
+            boolean isLast = rule.filter(own -> own.unread() && !own.isLimited()).isPresent();
+            commands.add(
+                    isLast ? commands.size() : 0,
+                    new MetadataCommand.SetRetention(topic.name(), topic.id(), rule));
         }
         return commands;
     }

@@ -77,6 +77,19 @@ class SettingsChangeTest {
     }
 
     @Test
+    void limitsOfARuleThatKeepsUnreadEntriesStayUntilTheTopicIsCompacted() {
+        store(Map.of(), new RetentionRule(86_400_000, 0, 0, true));
+        var unread = new RetentionRule(0, 0, 0, true);
+
+        for (var command : SettingsChange.replacing(topic(), COMPACT, Optional.of(unread))) {
+            apply(List.of(command));
+            assertThat(isCompacted()).isTrue();
+        }
+
+        assertThat(topic().retention()).contains(unread);
+    }
+
+    @Test
     void nativeCompactionLeavesTheClustersRule() {
         store(Map.of(), ONE_DAY);
         apply(List.of(new MetadataCommand.SetRetention("t", topic().id(), Optional.empty())));

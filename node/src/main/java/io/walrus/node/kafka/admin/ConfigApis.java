@@ -341,7 +341,8 @@ final class ConfigApis {
         SortedMap<String, String> set = configs.checked(edited);
         Optional<RetentionRule> rule =
                 change.replacesAll() || !Collections.disjoint(names, TopicConfigs.OF_RETENTION)
-                        ? TopicConfigs.ruleFor(set, topic.retention(), view.retention())
+                        ? TopicConfigs.ruleFor(
+                                set, topic.settings(), topic.retention(), view.retention())
                         : topic.retention();
         return TopicConfigs.valid(() -> SettingsChange.replacing(topic, set, rule));
     }

@@ -113,7 +113,8 @@ final class TopicApis {
                         : replicasOf(view, topic.replicationFactor());
         Map<String, String> settings = configs.checked(settingsOf(topic));
         var unused = TopicConfigs.valid(() -> SettingsChange.ofNewTopic(settings));
-        var retention = TopicConfigs.ruleFor(settings, Optional.empty(), view.retention());
+        var retention =
+                TopicConfigs.ruleFor(settings, Map.of(), Optional.empty(), view.retention());
         int actualReplicas = Math.min(view.replicasOf(replicas), view.nodes().size());
         result.setNumPartitions(partitions).setReplicationFactor((short) actualReplicas);
         result.setErrorMessage(null);

@@ -410,16 +410,28 @@ final class TopicConfigs {
     /**
      * Returns the retention rule for a topic with these configs, or empty for the cluster's rule.
      * What Kafka cannot express is carried over from the topic's current rule.
+     *
+     * <p>Without a limit, {@code unread} holds compaction back in a topic that is only compacted,
+     * and removes what has been read from any other. A change never starts such removals.
+     *
+     * @param before the topic's settings before the change
      */
     static Optional<RetentionRule> ruleFor(
-            Map<String, String> configs, Optional<RetentionRule> current, RetentionRule ofCluster) {
+            Map<String, String> configs,
+            Map<String, String> before,
+            Optional<RetentionRule> current,
+            RetentionRule ofCluster) {
+        boolean hasUnread = current.filter(RetentionRule::unread).isPresent();
         if (!deletes(configs)) {
-            return Optional.of(RetentionRule.EVERYTHING);
+            boolean compacts =
+                    TopicSettings.isCompacted(configs) && !TopicSettings.awaitsOptIn(before);
+            return Optional.of(new RetentionRule(0, 0, 0, hasUnread && compacts));
         }
         long entries = current.map(RetentionRule::entries).orElse(0L);
         if (!configs.containsKey(RETENTION_MS)
                 && !configs.containsKey(RETENTION_BYTES)
-                && entries == 0) {
+                && entries == 0
+                && (!hasUnread || deletes(before))) {
             return current.filter(rule -> rule.unread() && !rule.isLimited());
         }
         var limits =
@@ -452,7 +464,7 @@ final class TopicConfigs {
         SortedMap<String, String> configs = new TreeMap<>(topic.settings());
         configs.remove(TopicSettings.COMPACTION_ENABLED);
         Optional<RetentionRule> rule = topic.retention();
-        if (!deletes(configs) && rule.equals(Optional.of(RetentionRule.EVERYTHING))) {
+        if (!deletes(configs) && rule.filter(own -> !own.isLimited()).isPresent()) {
             return configs;
         }
         if (rule.isEmpty()) {

@@ -303,6 +303,26 @@ class AdminApisTest {
     }
 
     @Test
+    void changeOfThePolicyKeepsUnreadRecordsAndNeverStartsToRemoveReadOnes() throws Exception {
+        create("slow", Map.of("retention.ms", "60000")).get();
+        await(CLUSTER.walrus().setRetention("slow", new Retention(60_000, 0, 0, true)));
+
+        alter("slow", edit(OpType.SET, "cleanup.policy", "compact")).get();
+        assertRule("slow", "unread");
+        assertThat(configOf("slow").get("retention.ms").value()).isEqualTo("60000");
+
+        alter("slow", edit(OpType.APPEND, "cleanup.policy", "delete")).get();
+        assertRule("slow", "age=60000,unread");
+
+        alter("slow", edit(OpType.SET, "cleanup.policy", "compact")).get();
+        alter("slow", edit(OpType.DELETE, "retention.ms", "")).get();
+        assertRule("slow", "unread");
+
+        alter("slow", edit(OpType.SET, "cleanup.policy", "delete")).get();
+        assertRule("slow", "everything");
+    }
+
+    @Test
     void compactionIsTheSameThroughBothProtocols() throws Exception {
         create("latest", Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "9")).get();
         await(CLUSTER.walrus().configure("latest", new TopicOptions().setCompressed(false)));
