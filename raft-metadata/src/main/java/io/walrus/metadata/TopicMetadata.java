@@ -432,7 +432,7 @@ public record TopicMetadata(
     }
 
     /**
-     * Returns whether compaction has replaced or abandoned that generation of a segment for good,
+     * Returns whether compaction has replaced or abandoned that generation of a segment,
      * so that a node may delete its copy. A view that lags behind returns false.
      */
     public boolean isSuperseded(int number, long generation) {

@@ -115,7 +115,7 @@ final class SealedData {
         }
     }
 
-    /** Returns the p99 of appends while Walrus compresses a backlog, likewise. */
+    /** Returns the p99 of appends while Walrus compresses, in % of the p99 before that. */
     double p99PercentWhileCompressing() throws Exception {
         List<byte[]> events = events(EVENT_BYTES_EACH);
         long records = 4 * EVENT_BYTES / EVENT_BYTES_EACH;

@@ -174,7 +174,7 @@ final class KeyedReaders {
         return new Command.Commit(topic, NAME, atCursor.next.segment(), atCursor.next.offset());
     }
 
-    /** If the cursor has moved ahead by itself, the records in between count as skipped. */
+    /** If the cursor has jumped ahead, the records in between count as skipped. */
     private void resume(Reply reply) {
         if (reply instanceof Reply.Place at) {
             LongSupplier passed = atCursor.passed;

@@ -29,7 +29,7 @@ final class LongCompactionSimulationTest {
 
     private final Timeline time = new Timeline(1, Optional.empty());
 
-    /** Each segment keeps one record for ever, which is the worst case for the metadata. */
+    /** Each segment keeps one record permanently, the worst case for the metadata. */
     @Test
     void segmentsStreamsAndMetadataStopGrowing() {
         Script.run(
