@@ -33,7 +33,7 @@ class VerbUsageTest {
             case "entries" -> row(Wire.latin("a 16-byte entry."));
             case "records" -> row(RecordFormat.encode(TopicRecord.of("key", "value")));
             case "receipts" -> row(new Receipt(2, 7, 1).write());
-            case "count" -> Wire.latin("1");
+            case "count", "reach" -> Wire.latin("1");
             case "how" -> Wire.latin("safe");
             case "rule" -> Wire.latin("at-least-once");
             case "settings" -> Wire.latin("segment.ms=3");

@@ -96,7 +96,7 @@ final class CompressionTest {
             until(() -> uncompressedCopies(dir) == 1);
             assertThat(read(fixture.node(), "events")).isEqualTo(EVENTS);
             await(fixture.node().client().delete("events"));
-            assertThat(uncompressedCopies(dir)).isEqualTo(1);
+            until(() -> uncompressedCopies(dir) == 1);
 
             await(
                     fixture.node()

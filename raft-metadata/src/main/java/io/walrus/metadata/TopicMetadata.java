@@ -432,8 +432,8 @@ public record TopicMetadata(
     }
 
     /**
-     * Returns whether compaction has replaced or abandoned that generation of a segment,
-     * so that a node may delete its copy. A view that lags behind returns false.
+     * Returns whether compaction has replaced or abandoned that generation of a segment, so that a
+     * node may delete its copy. A view that lags behind returns false.
      */
     public boolean isSuperseded(int number, long generation) {
         Optional<SegmentMetadata> segment = segment(number);

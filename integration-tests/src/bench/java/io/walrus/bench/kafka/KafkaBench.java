@@ -110,7 +110,7 @@ public final class KafkaBench {
             List<KafkaRow> sealed =
                     rows.stream().filter(row -> row.measure().isOfSealedData()).toList();
             if (!sealed.isEmpty()) {
-                new SealedDataRows(options, sealed, this::report).measure();
+                new SealedTopicRows(options, sealed, this::report).measure();
             }
             return true;
         } catch (Exception failure) {

@@ -2,13 +2,13 @@ package io.walrus.bench.kafka;
 
 import io.walrus.bench.kafka.KafkaRow.Measure;
 import io.walrus.bench.kafka.KafkaRow.Workload;
-import io.walrus.bench.kafka.SealedData.History;
+import io.walrus.bench.kafka.SealedTopics.History;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Runs the rows of {@link SealedData}, with the systems taking turns. */
-final class SealedDataRows {
+/** Runs the rows of {@link SealedTopics}, with the systems taking turns. */
+final class SealedTopicRows {
     private static final long RECORDS = 10_000_000;
     private static final int KEYS = 1_000_000;
 
@@ -17,14 +17,14 @@ final class SealedDataRows {
         void add(Brokers brokers, Measure measure, Workload workload, double score, String note);
     }
 
-    private record Server(Brokers brokers, SealedData data) {}
+    private record Server(Brokers brokers, SealedTopics data) {}
 
     private final KafkaOptions options;
     private final List<KafkaRow> rows;
     private final Report report;
     private final List<Server> servers = new ArrayList<>();
 
-    SealedDataRows(KafkaOptions options, List<KafkaRow> rows, Report report) {
+    SealedTopicRows(KafkaOptions options, List<KafkaRow> rows, Report report) {
         this.options = options;
         this.rows = rows;
         this.report = report;
@@ -34,7 +34,7 @@ final class SealedDataRows {
         try {
             for (Brokers.Kind system : options.systems) {
                 var brokers = new Brokers(system, 1, false, options);
-                servers.add(new Server(brokers, new SealedData(brokers)));
+                servers.add(new Server(brokers, new SealedTopics(brokers)));
                 brokers.start(true);
                 if (rows.stream().anyMatch(row -> row.measure() == Measure.DISK)) {
                     // The first topic makes either system create files that later ones share.
@@ -64,7 +64,7 @@ final class SealedDataRows {
                 && server.brokers().kind == Brokers.Kind.KAFKA) {
             return;
         }
-        SealedData data = server.data();
+        SealedTopics data = server.data();
         double score =
                 switch (row.measure()) {
                     case DISK -> data.diskPercent(row.workload().codec());

@@ -27,7 +27,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * Measures what one server does with sealed segments: their size, a read from a cold cache, their
  * compaction, and the effect of that work on appends. Every topic has one partition.
  */
-final class SealedData {
+final class SealedTopics {
     private static final long EVENT_BYTES = 160_000_000;
     private static final int EVENT_BYTES_EACH = 1024;
     private static final int KEYED_BYTES_EACH = 100;
@@ -47,7 +47,7 @@ final class SealedData {
     private final Random random = new Random(1);
     private final List<History> histories = new ArrayList<>();
 
-    SealedData(Brokers brokers) {
+    SealedTopics(Brokers brokers) {
         this.brokers = brokers;
     }
 
