@@ -197,6 +197,10 @@ class LogCompactionTester(KafkaTools):
         layout = Layout([free_port() for _ in range(3)], segment_entries=5000)
         with contextlib.ExitStack() as running:
             nodes = walrus.start("compaction", layout, running)
+            port = nodes[0].command[nodes[0].command.index("--client-port") + 1]
+            cli = [*walrus.command, "--addr", f"127.0.0.1:{port}"]
+            # Until both followers vote, a crash would stop the cluster instead of causing a failover.
+            eventually(lambda: run([*cli, "cluster", "nodes"]).split().count("voter"), 2, TIMEOUT_SECONDS)
             command = self.command(Cluster(layout.bootstrap), "LogCompactionTester", "--messages", 200_000,
                                    "--topics", 2, "--duplicates", 10, "--percent-deletes", 10, "--sleep", 30)
             tester, log = running.enter_context(background(command, "log-compaction-tester"))
@@ -206,10 +210,9 @@ class LogCompactionTester(KafkaTools):
 
             # The tool asks for one replica, which would leave the copies of compacted segments untested.
             tester.send_signal(signal.SIGSTOP)
-            port = nodes[0].command[nodes[0].command.index("--client-port") + 1]
             for topic in dict.fromkeys(topics):
                 for change in (["replicas", topic, 3], ["config", topic, "--max-compaction-lag", "1s"]):
-                    run([*walrus.command, "--addr", f"127.0.0.1:{port}", "topic", *change])
+                    run([*cli, "topic", *change])
             tester.send_signal(signal.SIGCONT)
 
             # One node is down or starting at all times, until a node has crashed under the consumer too.
@@ -220,12 +223,14 @@ class LogCompactionTester(KafkaTools):
                 if is_last:
                     break
             eventually(lambda: tester.poll() is not None, True, 2 * TIMEOUT_SECONDS)
+            eventually(lambda: json.loads(attempt([*cli, "cluster", "health", "-o", "json"]).stdout)["reasons"], [],
+                       TIMEOUT_SECONDS)
         output = log.read_text()
         assert tester.returncode == 0 and "Data verification is completed" in output, output[-2000:]
         rows = re.search(r"\d+ rows of data produced, .*\((.+)% reduction\)", output)
         # Each key is written ten times on average, so complete compaction removes 90%.
         assert float(rows[1].replace(",", ".")) >= 80, f"expected a reduction of at least 80%, got: {rows[0]}"
-        return f"{rows[0]}; {re.search(r'Validated .* mismatches', output)[0]}; {kills} nodes killed"
+        return f"{rows[0]}; {re.search(r'Validated .* mismatches', output)[0]}; {kills} crashes"
 
 
 class Streams(KafkaTools):
@@ -283,7 +288,8 @@ class Streams(KafkaTools):
         written = sum(int(end.split(":")[2]) for end in ends)
         self.call(cluster, "ConfigCommand", "--entity-type", "topics", "--entity-name", changelog, "--alter",
                   "--add-config", "max.compaction.lag.ms=1000")
-        keys = ["--timeout-ms", 8000, "--formatter-property", "print.key=true", "--formatter-property", "print.value=false"]
+        keys = ["--timeout-ms", 8000, "--formatter-property", "print.key=true",
+                "--formatter-property", "print.value=false"]
         eventually(lambda: 0 < len(self.consume(cluster, changelog, *keys)) < written / 4, True, TIMEOUT_SECONDS)
         return written
 
