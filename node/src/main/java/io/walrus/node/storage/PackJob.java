@@ -19,7 +19,7 @@ public final class PackJob {
     private static final String INCOMPRESSIBLE = "incompressible";
 
     /** The job gives up early if this many blocks have not shrunk enough. */
-    private static final int SAMPLE_BLOCKS = 16;
+    private static final int SAMPLE_BLOCKS = 64;
 
     /** A block exists as it was read, as sections, compressed, and decompressed again. */
     private static final int BLOCK_COPIES = 5;

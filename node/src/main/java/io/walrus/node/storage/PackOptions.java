@@ -3,8 +3,8 @@ package io.walrus.node.storage;
 /**
  * How a node compresses its sealed segments.
  *
- * @param bytesPerSecond the rate at which it compresses while entries are being appended; 0 leaves
- *     all segments as they were written
+ * @param bytesPerSecond the highest rate at which it compresses while entries are being appended; 0
+ *     leaves all segments as they were written
  * @param blockBytes the memory of one uncompressed block. A larger entry gets a block of its own
  * @param segmentBytesMin a smaller segment is left alone
  * @param ratioMax a segment is left alone if more than this share of its size would remain
@@ -21,7 +21,7 @@ public record PackOptions(
 
     /** The defaults, with another rate. */
     public static PackOptions at(long bytesPerSecond) {
-        return new PackOptions(bytesPerSecond, 256 << 10, 16 << 10, 0.9, true);
+        return new PackOptions(bytesPerSecond, 64 << 10, 16 << 10, 0.9, true);
     }
 
     BlockCodec codec() {

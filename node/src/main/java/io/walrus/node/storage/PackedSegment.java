@@ -22,7 +22,7 @@ final class PackedSegment {
     private static final int BATCH_ENTRIES_MAX = 2_000;
 
     /** About as much as a Kafka consumer fetches from a partition. */
-    private static final int AHEAD_BLOCKS = 4;
+    private static final int AHEAD_BLOCKS = 16;
 
     /** The cache's number for the index. */
     private static final int INDEX = -1;

@@ -1,8 +1,12 @@
 package io.walrus.node.storage;
 
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
 import java.util.Arrays;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.zip.DataFormatException;
 
 /** The zstd library, which has native code and which an embedded node may lack. Thread-safe. */
@@ -17,7 +21,9 @@ public final class ZstdLibrary {
                     + ARTIFACT
                     + " to the class path, and check that java.io.tmpdir is writable and allows executable files";
 
-    private static final int LEVEL = 3;
+    /** On blocks of JSON, level 3 saves almost no space and takes a quarter longer. */
+    private static final int LEVEL = 1;
+
     private static final boolean IS_USABLE = survivesRoundTrip();
 
     private ZstdLibrary() {}
@@ -42,6 +48,9 @@ public final class ZstdLibrary {
     /** A class of its own, so that the outer one loads without the library. */
     static final class Calls {
 
+        /** Each has about 100 KiB of native memory. Reusing them saves a sixth of the time. */
+        private static final Queue<ZstdDecompressCtx> IDLE = new ArrayBlockingQueue<>(8);
+
         private Calls() {}
 
         static byte[] compress(byte[] bytes) {
@@ -50,10 +59,16 @@ public final class ZstdLibrary {
 
         static int decompress(byte[] from, int start, int length, byte[] to, int at, int room)
                 throws DataFormatException {
+            ZstdDecompressCtx context =
+                    Objects.requireNonNullElseGet(IDLE.poll(), ZstdDecompressCtx::new);
             try {
-                return (int) Zstd.decompressByteArray(to, at, room, from, start, length);
+                return context.decompressByteArray(to, at, room, from, start, length);
             } catch (ZstdException malformed) {
                 throw new DataFormatException(malformed.getMessage());
+            } finally {
+                if (!IDLE.offer(context)) {
+                    context.close();
+                }
             }
         }
     }

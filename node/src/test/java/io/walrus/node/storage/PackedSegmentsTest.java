@@ -111,7 +111,7 @@ final class PackedSegmentsTest {
     }
 
     @Test
-    void headersAndTimesOfBatchesCostLessThanAByteForTenEntries() {
+    void headersAndTimesOfBatchesCostLessThanAByteForFiveEntries() {
         SegmentStore store = open("a", PackOptions.DEFAULTS);
         PackedWriter writer = store.packed().writer(COMPACTED, 100_000);
         for (int offset = 0; offset < 100_000; offset++) {
@@ -120,7 +120,7 @@ final class PackedSegmentsTest {
         }
         writer.finish();
 
-        assertThat(store.packed().storedBytes(COMPACTED)).isLessThan(10_000);
+        assertThat(store.packed().storedBytes(COMPACTED)).isLessThan(20_000);
     }
 
     @Test
