@@ -5,6 +5,7 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.read.SegmentReader;
+import io.walrus.node.replica.AppendLoad;
 import io.walrus.node.replica.Replication;
 import io.walrus.node.retention.NodeSurvey;
 import io.walrus.node.retention.Readers;
@@ -14,7 +15,6 @@ import io.walrus.node.task.Scheduler;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -24,7 +24,6 @@ import java.util.function.Supplier;
  * @param sizes measures the segments whose sizes the metadata lacks
  * @param readers must work whichever node leads the partition
  * @param checkpoint tries to bring the producer checkpoint up to the open segment
- * @param isBusy whether this node has recently stored appends
  * @param memory a pass takes up to three quarters of it
  */
 public record CleanerNode(
@@ -38,6 +37,6 @@ public record CleanerNode(
         Function<TopicMetadata, CompletionStage<Map<Integer, SegmentSize>>> sizes,
         Readers readers,
         Function<TopicMetadata, CompletionStage<Boolean>> checkpoint,
-        BooleanSupplier isBusy,
+        AppendLoad load,
         MemoryBudget memory,
         Scheduler scheduler) {}

@@ -5,8 +5,8 @@ package io.walrus.node.compaction;
  *
  * @param keysMax how many keys are mapped at a time, if the memory budget allows that many
  * @param mergedBytesMax the uncompressed size up to which neighbouring segments are merged
- * @param bytesPerSecond the rate at which entries are rewritten while the node takes appends; they
- *     are scanned eight times as fast. An idle node is not throttled
+ * @param bytesPerSecond the highest rate at which entries are rewritten while the node takes
+ *     appends; they are scanned four times as fast. An idle node is not throttled
  */
 public record CleanerOptions(int keysMax, long mergedBytesMax, long bytesPerSecond) {
 

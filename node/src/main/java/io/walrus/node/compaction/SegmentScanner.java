@@ -29,8 +29,11 @@ final class SegmentScanner {
     static final int STEP_ENTRIES_MAX = 16_384;
     static final int STEP_BYTES_MAX = 1 << 20;
 
+    /** An append may have to wait for the processor until a step has ended. */
+    private static final int BUSY_STEP_BYTES_MAX = 128 << 10;
+
     /** Reading an entry costs this many times less than rewriting it. */
-    private static final int READS_PER_WRITE = 8;
+    private static final int READS_PER_WRITE = 4;
 
     /** Collects the entries of one step. */
     interface Batch {
@@ -134,6 +137,7 @@ final class SegmentScanner {
         private long offset;
         private long index;
         private long stepBytes;
+        private int stepBytesMax;
 
         Scan(SegmentMetadata known, Batch batch) {
             this.known = known;
@@ -152,8 +156,16 @@ final class SegmentScanner {
                 index = needed;
                 offset = needed;
             }
-            return throttle.after(
-                            node.isBusy().getAsBoolean() ? written + read / READS_PER_WRITE : 0)
+            boolean isIdle = node.load().isIdle();
+            stepBytesMax = isIdle ? STEP_BYTES_MAX : BUSY_STEP_BYTES_MAX;
+            long cost =
+                    isIdle
+                            ? 0
+                            : node.load()
+                                    .costOf(
+                                            written + read / READS_PER_WRITE,
+                                            throttle.bytesPerSecond());
+            return throttle.after(cost)
                     .thenCompose(
                             paid ->
                                     needed >= known.records()
@@ -176,7 +188,7 @@ final class SegmentScanner {
 
         @Override
         public boolean offer(long entryOffset, long appendedMillis, ByteBuffer stored) {
-            if (stepBytes > 0 && stepBytes + stored.remaining() > STEP_BYTES_MAX) {
+            if (stepBytes > 0 && stepBytes + stored.remaining() > stepBytesMax) {
                 return false;
             }
             stepBytes += stored.remaining();
@@ -191,7 +203,7 @@ final class SegmentScanner {
 
         @Override
         public int bytesWanted() {
-            return STEP_BYTES_MAX;
+            return stepBytesMax;
         }
     }
 }

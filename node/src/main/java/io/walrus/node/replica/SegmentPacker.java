@@ -29,7 +29,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +44,9 @@ public final class SegmentPacker {
     /** How much faster the node works while nothing is being appended. */
     private static final int IDLE_SPEEDUP = 8;
 
-    private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** The steps before and after the blocks sync the disk, which slows appends too. */
+    private static final int BLOCKS_PER_SYNC = 4;
+
     private static final long RETRY_MILLIS = 10_000;
 
     private final LeaseHolder self;
@@ -55,6 +56,7 @@ public final class SegmentPacker {
     private final MemoryBudget memory;
     private final boolean isEnabled;
     private final Throttle throttle;
+    private final AppendLoad load;
     private final Ticker ticker = new Ticker(this::tick);
     private final SerialTask packing = new SerialTask(this::packNext);
     private final FailureLog failureLog = new FailureLog(() -> "compressing a sealed segment");
@@ -68,7 +70,6 @@ public final class SegmentPacker {
     private long incompressibleSegments;
     private long failures;
 
-    private long appendedNanos;
     private volatile boolean isStopped;
 
     public SegmentPacker(
@@ -76,7 +77,8 @@ public final class SegmentPacker {
             MetadataService metadata,
             SegmentStore store,
             Scheduler scheduler,
-            MemoryBudget memory) {
+            MemoryBudget memory,
+            AppendLoad load) {
         long bytesPerSecond = store.packOptions().bytesPerSecond();
         this.self = self;
         this.metadata = metadata;
@@ -85,7 +87,7 @@ public final class SegmentPacker {
         this.memory = memory;
         this.isEnabled = bytesPerSecond > 0;
         this.throttle = new Throttle(scheduler, Math.max(1, bytesPerSecond));
-        this.appendedNanos = scheduler.nanoTime() - BUSY_NANOS;
+        this.load = load;
     }
 
     /** Starts on the segments that have become due. */
@@ -243,19 +245,12 @@ public final class SegmentPacker {
         return false;
     }
 
-    /** A step that reads little still syncs the disk, which slows appends too. */
     private long costOf(long readBytes) {
-        long bytes = Math.max(readBytes, store.packOptions().blockBytes());
-        return isNodeBusy() ? bytes : bytes / IDLE_SPEEDUP;
-    }
-
-    /** Returns whether this node has recently stored appends, which background work must spare. */
-    public synchronized boolean isNodeBusy() {
-        long now = scheduler.nanoTime();
-        if (store.takeHasAppended()) {
-            appendedNanos = now;
-        }
-        return now - appendedNanos < BUSY_NANOS;
+        long bytes =
+                readBytes > 0
+                        ? readBytes
+                        : (long) BLOCKS_PER_SYNC * store.packOptions().blockBytes();
+        return load.isIdle() ? bytes / IDLE_SPEEDUP : load.costOf(bytes, throttle.bytesPerSecond());
     }
 
     private CompletionStage<Void> close(PackJob job) {

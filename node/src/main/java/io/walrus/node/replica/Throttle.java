@@ -11,15 +11,20 @@ import java.util.concurrent.TimeUnit;
 public final class Throttle {
 
     private final Scheduler scheduler;
-    private final double nanosPerByte;
+    private final long bytesPerSecond;
 
     /** When all bytes so far will have been paid for. */
     private long paidNanos;
 
     public Throttle(Scheduler scheduler, long bytesPerSecond) {
-        this.nanosPerByte = 1e9 / bytesPerSecond;
+        this.bytesPerSecond = bytesPerSecond;
         this.scheduler = scheduler;
         this.paidNanos = scheduler.nanoTime();
+    }
+
+    /** Returns the rate. */
+    public long bytesPerSecond() {
+        return bytesPerSecond;
     }
 
     /** Completes when the reader of these bytes may continue. A few bytes cause no pause. */
@@ -29,7 +34,7 @@ public final class Throttle {
 
     private synchronized long charge(long bytes) {
         long now = scheduler.nanoTime();
-        long owedNanos = Math.max(0, paidNanos - now) + (long) (bytes * nanosPerByte);
+        long owedNanos = Math.max(0, paidNanos - now) + (long) (bytes * (1e9 / bytesPerSecond));
         paidNanos = now + owedNanos;
         return owedNanos;
     }

@@ -2,6 +2,7 @@ package io.walrus.node.storage;
 
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.WalObserver;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
 
 /** Forwards events of the log engine to the store's observer and disk watch, and counts bytes. */
@@ -10,7 +11,7 @@ final class ObservedEngine implements WalObserver {
     private final StorageObserver observer;
     private final DiskWatch disk;
     private final LongConsumer writtenBytes;
-    private volatile boolean hasAppended;
+    private final LongAdder appendedBytes = new LongAdder();
 
     ObservedEngine(StorageObserver observer, DiskWatch disk, LongConsumer writtenBytes) {
         this.disk = disk;
@@ -22,16 +23,14 @@ final class ObservedEngine implements WalObserver {
     public void appended(String topic, int entries, long bytes) {
         disk.writing();
         writtenBytes.accept(bytes);
-        if (!hasAppended && topic.startsWith(SegmentStreams.WRITTEN_PREFIX)) {
-            hasAppended = true;
+        if (topic.startsWith(SegmentStreams.WRITTEN_PREFIX)) {
+            appendedBytes.add(bytes);
         }
     }
 
-    /** Whether a segment has got entries since the previous call. */
-    boolean takeHasAppended() {
-        boolean result = hasAppended;
-        hasAppended = false;
-        return result;
+    /** The bytes that segments have got so far, without those of rewrites. */
+    long appendedBytes() {
+        return appendedBytes.sum();
     }
 
     @Override

@@ -265,9 +265,9 @@ public final class SegmentStore {
         return new PackJob(wal, packed, replicas, options.packing(), segment, count, memory);
     }
 
-    /** Whether this node has stored entries, as leader or replica, since the previous call. */
-    public boolean takeHasAppended() {
-        return events.takeHasAppended();
+    /** The bytes that this store has appended as a leader or a replica, without rewrites. */
+    public long appendedBytes() {
+        return events.appendedBytes();
     }
 
     /** The stored positions of the shared cursors. */

@@ -32,6 +32,8 @@ final class SegmentPackerTest {
     @TempDir private Path dir;
     private final FakeMetadata metadata = new FakeMetadata();
     private final ManualScheduler scheduler = new ManualScheduler();
+    private long appendedBytes;
+    private final AppendLoad load = new AppendLoad(scheduler, () -> appendedBytes);
 
     @BeforeEach
     void foundCluster() {
@@ -62,7 +64,7 @@ final class SegmentPackerTest {
 
             packer.ticker().tick();
             advance(50);
-            assertThat(packer.report().segments()).isBetween(1L, 3L);
+            assertThat(packer.report().segments()).isBetween(1L, 4L);
 
             advance(500);
             assertThat(packer.report().segments()).isEqualTo(10);
@@ -71,6 +73,7 @@ final class SegmentPackerTest {
 
     private void advance(int millis) {
         for (int i = 0; i < millis; i++) {
+            appendedBytes += 1 << 20;
             scheduler.advance(1);
         }
     }
@@ -78,7 +81,7 @@ final class SegmentPackerTest {
     private SegmentPacker packer(OpenStore open) {
         var packer =
                 new SegmentPacker(
-                        SELF, metadata, open.store(), scheduler, new MemoryBudget(8 << 20));
+                        SELF, metadata, open.store(), scheduler, new MemoryBudget(8 << 20), load);
         packer.onChange(ViewChange.whole(metadata.view()));
         return packer;
     }

@@ -22,6 +22,7 @@ import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.plane.ReaderPositions;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicReads;
+import io.walrus.node.replica.AppendLoad;
 import io.walrus.node.replica.BalanceOptions;
 import io.walrus.node.replica.Rebalancer;
 import io.walrus.node.replica.ReplicaMonitor;
@@ -237,9 +238,15 @@ public final class DataPlaneWiring {
                         scheduler,
                         balance);
         store.packed().chargeTo(memory.budget(NodeMemory.Use.READ_AHEAD));
+        var load = new AppendLoad(scheduler, store::appendedBytes);
         this.packer =
                 new SegmentPacker(
-                        self, metadata, store, scheduler, memory.budget(NodeMemory.Use.READ_AHEAD));
+                        self,
+                        metadata,
+                        store,
+                        scheduler,
+                        memory.budget(NodeMemory.Use.READ_AHEAD),
+                        load);
         var removal = new SegmentRemoval(metadata, appends::saveProducersBefore, scheduler);
         var retention =
                 new RetentionMonitor(
@@ -261,7 +268,7 @@ public final class DataPlaneWiring {
                                         positions::ofGroups,
                                         positions::ofKafkaGroups),
                                 appends::checkpointProducers,
-                                packer::isNodeBusy,
+                                load,
                                 memory.budget(NodeMemory.Use.READ_AHEAD),
                                 scheduler),
                         cleaning);
