@@ -6,6 +6,7 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
@@ -27,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * longer have a value there. The scan needs no second table, and has no deadline of its own.
  */
 final class TableLoader {
-
-    private static final String TOMBSTONE_MILLIS = "delete.retention.ms";
-    private static final long TOMBSTONE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(1);
 
     /** How far the table has come in one partition. */
     private static final class Progress {
@@ -173,7 +171,8 @@ final class TableLoader {
         return client.state(topic)
                 .compose(
                         state -> {
-                            tombstoneMillis = tombstoneMillisIn(state);
+                            JsonObject settings = state.getJsonObject("settings", JsonObject.of());
+                            tombstoneMillis = ConfigCommand.tombstoneMillisIn(settings.getMap());
                             boolean isOne = TopicName.hasPartition(topic);
                             int first = Partition.of(topic).index();
                             int end = isOne ? first + 1 : state.getInteger("partitions", 1);
@@ -190,15 +189,6 @@ final class TableLoader {
                                     .compose(answered -> reader.checkTopic())
                                     .map(ranges);
                         });
-    }
-
-    private static long tombstoneMillisIn(JsonObject state) {
-        String text = state.getJsonObject("settings", new JsonObject()).getString(TOMBSTONE_MILLIS);
-        try {
-            return text == null ? TOMBSTONE_MILLIS_DEFAULT : Long.parseLong(text.strip());
-        } catch (NumberFormatException notANumber) {
-            return TOMBSTONE_MILLIS_DEFAULT;
-        }
     }
 
     /** Completes once the entries of a partition before a topic offset have been applied. */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -29,6 +30,7 @@ public record ConfigCommand(String topic, Map<String, String> settings)
     public static final String DIRTY_RATIO_MIN = "min.cleanable.dirty.ratio";
     public static final String SEGMENT_MILLIS = "segment.ms";
 
+    private static final long TOMBSTONE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(1);
     private static final int SHOWN_LENGTH_MAX = 64;
 
     private record Rule(String expected, Predicate<String> accepts) {}
@@ -53,6 +55,18 @@ public record ConfigCommand(String topic, Map<String, String> settings)
         }
         settings = Collections.unmodifiableMap(new TreeMap<>(settings));
         settings.forEach(ConfigCommand::check);
+    }
+
+    /** Returns how long a topic keeps its tombstones, given the settings in its STATE. */
+    public static long tombstoneMillisIn(Map<String, ?> settings) {
+        Object text = settings.get(TOMBSTONE_MILLIS);
+        try {
+            return text == null
+                    ? TOMBSTONE_MILLIS_DEFAULT
+                    : Long.parseLong(text.toString().strip());
+        } catch (NumberFormatException notANumber) {
+            return TOMBSTONE_MILLIS_DEFAULT;
+        }
     }
 
     /** Reads settings that are separated by spaces, each as {@code name=value}. */

@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 record TombstoneDeadline(JsonObject state, Instant since) {
 
     private static final String COMPACTED = "compacted_segments";
-    private static final Duration RETENTION_DEFAULT = Duration.ofDays(1);
 
     /**
      * @param last the partition's last line in the file, if the export resumes
@@ -47,13 +46,8 @@ record TombstoneDeadline(JsonObject state, Instant since) {
     }
 
     private boolean hasPassed(Instant now) {
-        String millis =
-                state.getJsonObject("settings", JsonObject.of())
-                        .getString(ConfigCommand.TOMBSTONE_MILLIS, "");
-        Duration retention =
-                millis.matches("\\d+")
-                        ? Duration.ofMillis(Long.parseLong(millis))
-                        : RETENTION_DEFAULT;
+        JsonObject settings = state.getJsonObject("settings", JsonObject.of());
+        Duration retention = Duration.ofMillis(ConfigCommand.tombstoneMillisIn(settings.getMap()));
         return Duration.between(since, now).compareTo(retention) >= 0;
     }
 
