@@ -52,7 +52,7 @@ public final class BrowserPage implements AutoCloseable {
     /** Opens that address; what was asked for and complained of before is forgotten. */
     public void go(String address) {
         tools.ask("Page.navigate", new JsonObject().put("url", "about:blank"));
-        await().atMost(Duration.ofSeconds(60)).until(() -> is("location.href === 'about:blank'"));
+        awaitTrue("location.href === 'about:blank'");
         tools.forget();
         tools.ask("Page.navigate", new JsonObject().put("url", address));
     }
@@ -109,8 +109,12 @@ public final class BrowserPage implements AutoCloseable {
         return "document.querySelector(" + Json.encode(selector) + ")";
     }
 
+    /** The console reloads itself at times, and a wait continues in the new document. */
     private static ConditionFactory patiently(String what) {
-        return await(what).atMost(Duration.ofSeconds(60)).pollInterval(Duration.ofMillis(20));
+        return await(what)
+                .atMost(Duration.ofSeconds(60))
+                .pollInterval(Duration.ofMillis(20))
+                .ignoreException(DevTools.NavigatedException.class);
     }
 
     public void press(String key) {
@@ -135,8 +139,12 @@ public final class BrowserPage implements AutoCloseable {
         if (!known.text().isEmpty()) {
             down.put("text", known.text());
         }
-        tools.ask("Input.dispatchKeyEvent", down);
-        tools.ask("Input.dispatchKeyEvent", event.put("type", "keyUp"));
+        try {
+            tools.ask("Input.dispatchKeyEvent", down);
+            tools.ask("Input.dispatchKeyEvent", event.put("type", "keyUp"));
+        } catch (DevTools.NavigatedException expected) {
+            // The key has opened another page.
+        }
     }
 
     /** What the system prefers: {@code light} or {@code dark}. */

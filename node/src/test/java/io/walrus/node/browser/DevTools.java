@@ -14,12 +14,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 
 /** Commands to one page of a browser, and what it tells by itself; for threads that may wait. */
 final class DevTools implements AutoCloseable {
 
     private static final long SECONDS_MAX = 60;
     private static final int MESSAGE_BYTES_MAX = 64 << 20;
+
+    /** The protocol has no error code for this. */
+    private static final Pattern NAVIGATED =
+            Pattern.compile(
+                    "target navigated|context was destroyed|Cannot find .*context|Not attached to an active page");
 
     private final Vertx vertx = Vertx.vertx();
     private final WebSocketClient client =
@@ -32,6 +38,15 @@ final class DevTools implements AutoCloseable {
     private final Map<Integer, Promise<JsonObject>> waiting = new ConcurrentHashMap<>();
     private final List<JsonObject> told = new CopyOnWriteArrayList<>();
     private volatile String session;
+
+    /** The page replaced its document before it answered a command. */
+    static final class NavigatedException extends IllegalStateException {
+        private static final long serialVersionUID = 1;
+
+        NavigatedException(Throwable cause) {
+            super(cause);
+        }
+    }
 
     private DevTools() {}
 
@@ -110,6 +125,9 @@ final class DevTools implements AutoCloseable {
                     .toCompletableFuture()
                     .get(SECONDS_MAX, TimeUnit.SECONDS);
         } catch (Exception failed) {
+            if (NAVIGATED.matcher(failed.toString()).find()) {
+                throw new NavigatedException(failed);
+            }
             throw new IllegalStateException("the browser's DevTools: " + failed, failed);
         }
     }
