@@ -126,8 +126,12 @@ public final class ServerConnection implements AutoCloseable {
 
     /** The id of the topic that has the name now; 0 if the server does not report it. */
     long topicId(String topic) {
-        return ServerConnection.json((Reply.Json) call(new Command.State(topic)))
-                .getLong("topic_id", 0L);
+        return TopicPartitions.idIn(state(topic));
+    }
+
+    /** Returns the reply to STATE for a topic or a partition. */
+    public JsonObject state(String name) {
+        return json((Reply.Json) call(new Command.State(name)));
     }
 
     /** Waits for a request that is safe to repeat, and retries it through a failover. */

@@ -2,8 +2,6 @@ package io.walrus.cli.connection;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.Place;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -42,9 +40,9 @@ public record TopicEnd(Place place, JsonObject state) {
     }
 
     private static TopicEnd look(ServerConnection connection, String topic) {
-        Reply state = connection.call(new Command.State(topic));
+        JsonObject state = connection.state(topic);
         Place place = ServerConnection.await(connection.client().end(topic));
-        return new TopicEnd(place, ServerConnection.json((Reply.Json) state));
+        return new TopicEnd(place, state);
     }
 
     private boolean isOfOneMoment() {

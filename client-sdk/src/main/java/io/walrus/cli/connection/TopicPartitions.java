@@ -3,9 +3,7 @@ package io.walrus.cli.connection;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -35,8 +33,7 @@ public record TopicPartitions(String name, JsonObject state) {
     private static final String COUNT = "partitions";
 
     public static TopicPartitions of(ServerConnection connection, String name) {
-        return new TopicPartitions(
-                name, ServerConnection.json((Reply.Json) connection.call(new Command.State(name))));
+        return new TopicPartitions(name, connection.state(name));
     }
 
     /** The partition that a name selects; null if it names a whole topic. */

@@ -232,8 +232,13 @@ public final class TopicStates {
                 .withCompacted(compacted(state, givenUp));
     }
 
+    /** Returns what compaction has left of each segment that it rewrote, by segment number. */
+    public static JsonObject compactedSegments(JsonObject state) {
+        return state.getJsonObject("compacted_segments", JsonObject.of());
+    }
+
     private static List<ReadableEntries.Compacted> compacted(JsonObject state, JsonArray givenUp) {
-        JsonObject all = state.getJsonObject("compacted_segments", new JsonObject());
+        JsonObject all = compactedSegments(state);
         return all.fieldNames().stream()
                 .filter(number -> !givenUp.contains(Integer.valueOf(number)))
                 .map(all::getJsonObject)

@@ -4,6 +4,7 @@ import io.walrus.cli.connection.EntryQueue;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicEnd;
 import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.client.Place;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
@@ -18,7 +19,7 @@ record LastEntries(Place start, long count) {
 
     /** Finds at least the wanted number of entries, unless the partition has fewer. */
     static LastEntries find(ServerConnection connection, String name, TopicEnd end, long wanted) {
-        if (!end.state().containsKey("compacted_segments")) {
+        if (TopicStates.compactedSegments(end.state()).isEmpty()) {
             Place start = end.back(wanted);
             return new LastEntries(start, end.entriesFrom(start));
         }

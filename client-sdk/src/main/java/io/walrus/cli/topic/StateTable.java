@@ -97,7 +97,7 @@ final class StateTable {
         JsonObject leaders = state.getJsonObject("segment_leaders", new JsonObject());
         JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
         JsonObject states = state.getJsonObject("segment_states", new JsonObject());
-        JsonObject compacted = state.getJsonObject("compacted_segments", new JsonObject());
+        JsonObject compacted = TopicStates.compactedSegments(state);
         JsonArray missing = state.getJsonArray("missing_segments", new JsonArray());
         JsonArray givenUp = state.getJsonArray("given_up_segments", new JsonArray());
 

@@ -148,7 +148,7 @@ final class TopicListCommand implements Runnable {
 
     /** Null if the server does not say. */
     private static Integer segments(JsonObject state) {
-        if (state.containsKey("compacted_segments")) {
+        if (!TopicStates.compactedSegments(state).isEmpty()) {
             // Compaction merges segments, so their numbers have gaps.
             return state.getJsonObject("segment_leaders").size();
         }

@@ -1,6 +1,7 @@
 package io.walrus.cli.transfer;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.protocol.ConfigCommand;
 import java.time.Duration;
@@ -17,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 record TombstoneDeadline(JsonObject state, Instant since) {
 
-    private static final String COMPACTED = "compacted_segments";
-
     /**
      * @param last the partition's last line in the file, if the export resumes
      */
@@ -31,7 +30,8 @@ record TombstoneDeadline(JsonObject state, Instant since) {
 
     /** Whether the partition has holes, or may get some. */
     boolean applies() {
-        return "on".equals(state.getString("compaction")) || state.containsKey(COMPACTED);
+        return "on".equals(state.getString("compaction"))
+                || !TopicStates.compactedSegments(state).isEmpty();
     }
 
     /** Whether a tombstone may have been removed before the export began at that time. */
@@ -41,7 +41,7 @@ record TombstoneDeadline(JsonObject state, Instant since) {
 
     /** Whether one may have been removed during the export, given the STATE after it. */
     boolean wasMissedDuring(JsonObject after, Instant end) {
-        return !Objects.equals(state.getValue(COMPACTED), after.getValue(COMPACTED))
+        return !TopicStates.compactedSegments(state).equals(TopicStates.compactedSegments(after))
                 && hasPassed(end);
     }
 
@@ -52,7 +52,7 @@ record TombstoneDeadline(JsonObject state, Instant since) {
     }
 
     private static long compactedEnd(JsonObject state) {
-        JsonObject segments = state.getJsonObject(COMPACTED, JsonObject.of());
+        JsonObject segments = TopicStates.compactedSegments(state);
         return segments.fieldNames().stream()
                 .mapToLong(number -> segments.getJsonObject(number).getLong("end_offset"))
                 .max()

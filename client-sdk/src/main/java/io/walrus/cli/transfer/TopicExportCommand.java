@@ -313,8 +313,7 @@ public final class TopicExportCommand implements Runnable {
         if (!done.tombstones().applies()) {
             return;
         }
-        var state = (Reply.Json) connection.call(new Command.State(done.name()));
-        if (done.tombstones().wasMissedDuring(ServerConnection.json(state), Instant.now())) {
+        if (done.tombstones().wasMissedDuring(connection.state(done.name()), Instant.now())) {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "%s was compacted during an export that outlasted its tombstone retention, so the output may keep deleted keys; discard it, and use 'walrus backup' or raise 'walrus topic config --tombstone-retention'"
