@@ -154,9 +154,10 @@ final class ProducerHandover {
         if (topic.isEmpty()) {
             return CompletableFuture.completedStage(false);
         }
-        // The cleaner advances the checkpoint itself before it compacts a segment.
+        // Compaction and removal advance the checkpoint themselves before they change a segment.
         if (!hasBegun
-                || history.unread().stream().anyMatch(number -> isCleaned(topic.get(), number))) {
+                || history.unread().stream()
+                        .anyMatch(number -> isOnlyInCheckpoint(topic.get(), number))) {
             begin(topic.get());
         }
         CompletionStage<Void> reads = DONE;
@@ -188,9 +189,9 @@ final class ProducerHandover {
         hasBegun = true;
     }
 
-    /** Whether a segment is compacted, and the checkpoint has its producers instead. */
-    private static boolean isCleaned(TopicMetadata topic, int number) {
-        return topic.isSuperseded(number, 0)
+    /** Whether a segment is compacted or removed, and the checkpoint has its producers instead. */
+    private static boolean isOnlyInCheckpoint(TopicMetadata topic, int number) {
+        return (topic.isSuperseded(number, 0) || topic.isRemoved(number))
                 && number <= topic.producers().map(ProducerCheckpoint::segment).orElse(0)
                 && !ProducerHistory.checkpointOf(topic).unread().contains(number);
     }
@@ -200,7 +201,7 @@ final class ProducerHandover {
         ClusterMetadata view = metadata.view();
         Optional<SegmentMetadata> known = earlier.knownIn(view);
         Optional<TopicMetadata> topic = earlier.topic().knownIn(view);
-        if (topic.filter(now -> isCleaned(now, earlier.number())).isPresent()) {
+        if (topic.filter(now -> isOnlyInCheckpoint(now, earlier.number())).isPresent()) {
             // The next round begins again with the newer checkpoint.
             return DONE;
         }
