@@ -143,6 +143,8 @@ public sealed interface GroupCommand extends Command.OnGroup {
      *       entries, and acknowledged some. Each is omitted until the current coordinator has
      *       received such a request.
      *   <li>{@code segment}, {@code offset}: The group's position. All earlier entries are done.
+     *   <li>{@code next_segment}: The segment of the first entry that was never delivered. It may
+     *       be absent.
      *   <li>{@code start_segment}, {@code start_offset}: The place that was requested when the
      *       group was created. It may be absent.
      *   <li>{@code max_deliveries}, {@code dead_letter_topic}: The settings from {@code GROUPSET}.

@@ -78,13 +78,25 @@ public sealed interface CompactionCommand extends MetadataCommand.OfSegments {
     }
 
     /**
-     * Ends a pass, whether or not it succeeded. If the partition has too many parts, old ones are
-     * joined, except where a cursor or a group is.
+     * Stops reads by place in sealed segments until the running pass ends. The positions that
+     * readers report after this command are therefore still true when {@link EndCompaction} is
+     * applied.
+     */
+    record BeginRenumbering(String topic, long topicId, long generation)
+            implements CompactionCommand {
+        public BeginRenumbering {
+            Objects.requireNonNull(topic, "topic");
+        }
+    }
+
+    /**
+     * Ends a pass, whether or not it succeeded. After {@link BeginRenumbering}, it also joins old
+     * parts, except where a cursor or a group is.
      *
      * @param cleanedOffset the topic offset below which the pass has left one record per key, or 0
      *     if it failed
      * @param millis the current time, in milliseconds since 1970
-     * @param inUse the places that each group of the partition still refers to
+     * @param inUse the places that the shared cursor and each group still refer to
      */
     record EndCompaction(
             String topic,

@@ -2,6 +2,7 @@ package io.walrus.metadata;
 
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.CompactionCommand.BeginCompaction;
+import io.walrus.metadata.CompactionCommand.BeginRenumbering;
 import io.walrus.metadata.CompactionCommand.EndCompaction;
 import io.walrus.metadata.CompactionCommand.Input;
 import io.walrus.metadata.CompactionCommand.PublishCompacted;
@@ -28,6 +29,11 @@ final class CompactionCommands {
         if (topic.isInternal() || !TopicSettings.isCompactionEnabled(topic.settings())) {
             return Commands.refused(
                     state, RefusalCode.WRONG_STATE, "a topic with compaction", topic.name());
+        }
+        if (command instanceof BeginRenumbering) {
+            return passes.isRunning() && passes.generation() == command.generation()
+                    ? Commands.changed(state.withTopic(topic.withCompaction(passes.renumbering())))
+                    : otherPass(state, command.generation(), passes);
         }
         return command instanceof BeginCompaction
                 ? begin(state, topic, passes, command.generation())
@@ -231,8 +237,9 @@ final class CompactionCommands {
                 passes.ended(
                         new CompactionState.Mark(command.cleanedOffset(), command.millis()),
                         TopicSettings.tombstoneMillis(topic.settings()));
-        return Commands.changed(
-                state.withTopic(PartLimit.enforce(topic, command.inUse()).withCompaction(ended)));
+        TopicMetadata limited =
+                passes.isRenumbering() ? PartLimit.enforce(topic, command.inUse()) : topic;
+        return Commands.changed(state.withTopic(limited.withCompaction(ended)));
     }
 
     private static Transition otherPass(

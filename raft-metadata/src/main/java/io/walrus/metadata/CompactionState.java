@@ -10,9 +10,15 @@ import java.util.List;
  * @param isRunning whether that pass may still publish segments
  * @param cleanedOffset the topic offset below which each key has at most one record
  * @param marks some of the completed passes, oldest first
+ * @param isRenumbering whether the running pass is about to change places, so that reads by place
+ *     must wait
  */
 public record CompactionState(
-        long generation, boolean isRunning, long cleanedOffset, List<Mark> marks) {
+        long generation,
+        boolean isRunning,
+        long cleanedOffset,
+        List<Mark> marks,
+        boolean isRenumbering) {
 
     /** The state of a partition that was never compacted. */
     public static final CompactionState NONE = new CompactionState(0, false, 0, List.of());
@@ -24,6 +30,16 @@ public record CompactionState(
 
     public CompactionState {
         marks = List.copyOf(marks);
+    }
+
+    /** Creates a state in which places are stable. */
+    public CompactionState(
+            long generation, boolean isRunning, long cleanedOffset, List<Mark> marks) {
+        this(generation, isRunning, cleanedOffset, marks, false);
+    }
+
+    CompactionState renumbering() {
+        return new CompactionState(generation, isRunning, cleanedOffset, marks, true);
     }
 
     /**

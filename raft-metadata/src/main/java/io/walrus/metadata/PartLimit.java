@@ -13,19 +13,32 @@ import java.util.List;
  * <p>The entries of both parts then get later places. A reader with an old place may repeat some of
  * them, but skips none. Parts in which a known reader is are therefore left alone.
  */
-final class PartLimit {
+public final class PartLimit {
 
     static final int PARTS_MAX = 1_024;
 
     /** Far enough below the limit that places change rarely, and a slow reader still finishes. */
     private static final int PARTS_KEPT = 768;
 
-    /** A group or the shared cursor may have moved on by this many parts since it reported. */
+    /** A read that was in flight when its reader reported may have passed some empty parts. */
     private static final int PARTS_AHEAD = 64;
 
     private PartLimit() {}
 
-    static TopicMetadata enforce(TopicMetadata topic, List<InUse> groups) {
+    /** Returns whether any parts would be joined if readers needed these places. */
+    public static boolean wouldJoin(TopicMetadata topic, List<InUse> readers) {
+        return !enforce(topic, readers).segments().equals(topic.segments());
+    }
+
+    /** Returns whether a place may name another entry than it did when it was given out. */
+    public static boolean mayHaveChanged(TopicMetadata topic, CursorPosition place) {
+        return topic.lastSegment().number() > PARTS_MAX
+                && topic.partFrom(place.segment())
+                        .flatMap(part -> part.segment().compacted())
+                        .isPresent();
+    }
+
+    static TopicMetadata enforce(TopicMetadata topic, List<InUse> readers) {
         List<Integer> numbers =
                 topic.segments().stream()
                         .flatMap(segment -> segment.parts().stream())
@@ -34,7 +47,7 @@ final class PartLimit {
         if (numbers.size() <= PARTS_MAX) {
             return topic;
         }
-        BitSet inUse = inUse(topic, groups, numbers);
+        BitSet inUse = inUse(topic, readers, numbers);
         int excess = numbers.size() - PARTS_KEPT;
         int index = 0;
         var segments = new ArrayList<SegmentMetadata>();
@@ -62,9 +75,9 @@ final class PartLimit {
     }
 
     /** Returns the indexes in {@code numbers} of the parts that readers need. */
-    private static BitSet inUse(TopicMetadata topic, List<InUse> groups, List<Integer> numbers) {
+    private static BitSet inUse(TopicMetadata topic, List<InUse> readers, List<Integer> numbers) {
         var inUse = new BitSet();
-        var moving = new ArrayList<>(groups);
+        var moving = new ArrayList<>(readers);
         moving.add(new InUse(topic.cursor().segment(), topic.cursor().segment()));
         for (InUse reader : moving) {
             int first = indexOf(numbers, reader.first());

@@ -3,6 +3,7 @@ package io.walrus.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.CompactionCommand.BeginCompaction;
+import io.walrus.metadata.CompactionCommand.BeginRenumbering;
 import io.walrus.metadata.CompactionCommand.EndCompaction;
 import io.walrus.metadata.CompactionCommand.InUse;
 import io.walrus.metadata.CompactionCommand.Input;
@@ -75,7 +76,13 @@ final class CompactionCommandsTest {
         roll(segments);
         applied(new BeginCompaction(TOPIC, topic().id(), 1));
         applied(merge(1, segments));
-        applied(new EndCompaction(TOPIC, topic().id(), 1, 0, 0, List.of(new InUse(200, 200))));
+        applied(new EndCompaction(TOPIC, topic().id(), 1, 0, 0, List.of()));
+        assertThat(topic().firstSegment().parts()).as("readers were not stopped").hasSize(segments);
+        applied(new BeginCompaction(TOPIC, topic().id(), 2));
+        assertThat(state.apply(new BeginRenumbering(TOPIC, topic().id(), 1)).outcome().isApplied())
+                .isFalse();
+        applied(new BeginRenumbering(TOPIC, topic().id(), 2));
+        applied(new EndCompaction(TOPIC, topic().id(), 2, 0, 0, List.of(new InUse(200, 200))));
 
         assertThat(topic().firstSegment().parts()).hasSizeLessThan(PartLimit.PARTS_MAX);
         for (int number = 1; number <= segments; number++) {
@@ -100,6 +107,7 @@ final class CompactionCommandsTest {
                         merge(1, 2),
                         InGeneration.of(
                                 1, new ChangeReplica(FIRST, id, new Replica(2, "s2"), true)),
+                        new BeginRenumbering(TOPIC, id, 1),
                         new EndCompaction(
                                 TOPIC, id, 1, 2 * COUNT, 5_000, List.of(new InUse(1, 2))))) {
             var proposal = new Proposal(new ProposalId(1, "s1", lines.size() + 1), command);

@@ -6,6 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
@@ -92,6 +93,12 @@ final class Script {
 
     List<Stalls.Stall> stalls() {
         return cluster.serving().stream().flatMap(node -> node.plane().stalls().stream()).toList();
+    }
+
+    /** Begins no pass of compaction for this long; 0 ends the pause. */
+    void pauseCleaners(String topic, long millis) {
+        var partition = StoredTopic.of(cluster.consensus.state().topic(topic).orElseThrow());
+        cluster.serving().forEach(node -> node.plane().cleaner().pause(partition, millis));
     }
 
     void expel(Machine machine) {

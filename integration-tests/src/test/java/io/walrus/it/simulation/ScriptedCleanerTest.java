@@ -64,7 +64,7 @@ final class ScriptedCleanerTest {
         run(
                 Map.of(),
                 script -> {
-                    pause(script, 60_000);
+                    script.pauseCleaners(TOPIC, 60_000);
                     put(script, "b=0");
                     roll(script);
                     var batch = new RecordCommand.Append(TOPIC, 0, 7, 0, encoded("a=1", "a=2"));
@@ -72,7 +72,7 @@ final class ScriptedCleanerTest {
                     roll(script);
                     put(script, "a=3");
                     roll(script);
-                    pause(script, 0);
+                    script.pauseCleaners(TOPIC, 0);
                     time.runFor(3_000);
                     assertThat(stored(script)).containsExactly("0 b=0", "3 a=3");
 
@@ -160,7 +160,7 @@ final class ScriptedCleanerTest {
         run(
                 Map.of(),
                 script -> {
-                    pause(script, 60_000);
+                    script.pauseCleaners(TOPIC, 60_000);
                     for (int i = 0; i < 12; i++) {
                         put(script, "a=" + i, "b=" + i);
                         roll(script);
@@ -170,7 +170,7 @@ final class ScriptedCleanerTest {
                     while (script.segment(kept).replicas().get(0) == cleaner) {
                         kept++;
                     }
-                    pause(script, 0);
+                    script.pauseCleaners(TOPIC, 0);
                     while (!isRunning(script)) {
                         time.runFor(1);
                     }
@@ -189,7 +189,7 @@ final class ScriptedCleanerTest {
                                                     .retentionOf(topic(script))));
                     time.runFor(1);
                     // A pause of no length makes each node check the partition.
-                    pause(script, 0);
+                    script.pauseCleaners(TOPIC, 0);
                     script.cluster.serving().forEach(one -> one.plane().cleaner().ticker().tick());
                     time.runFor(5_000);
 
@@ -236,12 +236,6 @@ final class ScriptedCleanerTest {
                     time.runFor(500);
                     steps.accept(script);
                 });
-    }
-
-    private static void pause(Script script, long millis) {
-        for (Node node : script.cluster.serving()) {
-            node.plane().cleaner().pause(StoredTopic.of(topic(script)), millis);
-        }
     }
 
     private void roll(Script script) {

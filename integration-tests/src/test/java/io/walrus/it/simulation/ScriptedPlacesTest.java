@@ -11,7 +11,6 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.read.EntryCollector;
 import io.walrus.node.read.EntryForm;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
@@ -227,7 +226,7 @@ final class ScriptedPlacesTest {
                             .map(record -> record.offset())
                             .containsExactly(0L);
 
-                    pause(script, 0);
+                    script.pauseCleaners(TOPIC, 0);
                     time.runFor(800);
                     assertThat(topic(script).firstSegment().records()).isEqualTo(2);
 
@@ -373,7 +372,7 @@ final class ScriptedPlacesTest {
                                             "delete.retention.ms",
                                             "1000")));
                     time.runFor(500);
-                    pause(script, 600_000);
+                    script.pauseCleaners(TOPIC, 600_000);
                     steps.accept(script);
                 });
     }
@@ -392,14 +391,8 @@ final class ScriptedPlacesTest {
     }
 
     private void compact(Script script) {
-        pause(script, 0);
+        script.pauseCleaners(TOPIC, 0);
         time.runFor(15_000);
-    }
-
-    private static void pause(Script script, long millis) {
-        for (Node node : script.cluster.serving()) {
-            node.plane().cleaner().pause(StoredTopic.of(topic(script)), millis);
-        }
     }
 
     private void roll(Script script) {

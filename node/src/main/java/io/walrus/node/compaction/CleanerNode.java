@@ -1,5 +1,6 @@
 package io.walrus.node.compaction;
 
+import io.walrus.metadata.CompactionCommand.InUse;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
@@ -12,6 +13,7 @@ import io.walrus.node.retention.Readers;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -23,6 +25,7 @@ import java.util.function.Supplier;
  *
  * @param sizes measures the segments whose sizes the metadata lacks
  * @param readers must work whichever node leads the partition
+ * @param placesInUse asks the shared cursor and the groups for the places that must not change
  * @param checkpoint tries to bring the producer checkpoint up to the open segment
  * @param memory a pass takes up to three quarters of it
  */
@@ -36,6 +39,7 @@ public record CleanerNode(
         Supplier<Set<Integer>> liveNodes,
         Function<TopicMetadata, CompletionStage<Map<Integer, SegmentSize>>> sizes,
         Readers readers,
+        Function<TopicMetadata, CompletionStage<List<InUse>>> placesInUse,
         Function<TopicMetadata, CompletionStage<Boolean>> checkpoint,
         AppendLoad load,
         MemoryBudget memory,

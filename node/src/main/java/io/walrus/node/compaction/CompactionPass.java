@@ -5,10 +5,11 @@ import static io.walrus.node.compaction.SegmentScanner.DONE;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionCommand;
 import io.walrus.metadata.CompactionCommand.BeginCompaction;
+import io.walrus.metadata.CompactionCommand.BeginRenumbering;
 import io.walrus.metadata.CompactionCommand.EndCompaction;
 import io.walrus.metadata.CompactionCommand.InUse;
 import io.walrus.metadata.CompactionCommand.PublishCompacted;
-import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.PartLimit;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
@@ -46,9 +47,6 @@ final class CompactionPass {
 
     /** A small budget must not turn a pass into thousands of scans. */
     private static final long WORKING_BYTES_MIN = 1 << 20;
-
-    /** The end of a pass can change places only in a partition that has more parts than this. */
-    private static final int FEW_PARTS_MAX = 1_024;
 
     private final CleanerNode node;
     private final CleanerOptions options;
@@ -118,7 +116,7 @@ final class CompactionPass {
     private CompletionStage<Void> compactOrAbandon() {
         return DONE.thenRun(this::requireSameLosses)
                 .thenCompose(checked -> scanner.forEach(stretches(), this::compact))
-                .thenCompose(compacted -> placesInUse())
+                .thenCompose(compacted -> prepareRenumbering())
                 .thenCompose(inUse -> end(node, topic, generation, plan.cleanedOffset(), inUse))
                 .thenRun(this::log)
                 .exceptionallyCompose(
@@ -273,21 +271,29 @@ final class CompactionPass {
                         });
     }
 
-    private CompletionStage<List<InUse>> placesInUse() {
-        TopicMetadata now = current();
-        List<InUse> unknown = List.of(InUse.EVERYTHING);
-        return now.segments().stream().mapToInt(one -> one.parts().size()).sum() <= FEW_PARTS_MAX
-                ? CompletableFuture.completedStage(unknown)
-                : node.readers()
-                        .ofGroups(now)
-                        .thenApply(
-                                groups -> groups.stream().map(CompactionPass::inUseFrom).toList())
-                        .exceptionally(failure -> unknown);
+    /**
+     * Readers are stopped only if all of them have just answered, and the pause would save parts.
+     */
+    private CompletionStage<List<InUse>> prepareRenumbering() {
+        CompletionStage<List<InUse>> unchanged =
+                CompletableFuture.completedStage(List.of(InUse.EVERYTHING));
+        if (!PartLimit.wouldJoin(current(), List.of())) {
+            return unchanged;
+        }
+        var stopReaders = new BeginRenumbering(topic.name(), topic.id(), generation);
+        return placesInUse()
+                .thenCompose(
+                        inUse ->
+                                PartLimit.wouldJoin(current(), inUse)
+                                        ? propose(node, stopReaders)
+                                                .thenCompose(stopped -> placesInUse())
+                                        : unchanged);
     }
 
-    /** A group does not report how far it has read beyond its oldest unfinished entry. */
-    private static InUse inUseFrom(CursorPosition unfinished) {
-        return new InUse(unfinished.segment(), Integer.MAX_VALUE);
+    private CompletionStage<List<InUse>> placesInUse() {
+        return node.placesInUse()
+                .apply(current())
+                .exceptionally(unknown -> List.of(InUse.EVERYTHING));
     }
 
     private void afterStep(long bytes) {

@@ -3,12 +3,12 @@ package io.walrus.node.group;
 import io.walrus.metadata.CursorPosition;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
  * The state of a group, and which group of that name it is.
  *
  * @param start the place that was requested when the group was created, if it is known
+ * @param nextSegment the segment number of the first entry that was never delivered, if it is known
  * @param partitions the number of partitions that the report adds up; empty for a single one
  */
 public record GroupStatus(
@@ -16,18 +16,25 @@ public record GroupStatus(
         long topicId,
         long groupId,
         Optional<CursorPosition> start,
+        Optional<Integer> nextSegment,
         Optional<Integer> partitions) {
 
-    static GroupStatus of(GroupReport report, GroupOfTopic ids, OptionalLong packedStart) {
+    static GroupStatus of(GroupReport report, GroupOfTopic ids, GroupState state) {
         Optional<CursorPosition> start =
-                packedStart.stream()
+                state.start().stream()
                         .mapToObj(
                                 place ->
                                         new CursorPosition(
                                                 PackedPlace.segment(place),
                                                 PackedPlace.offset(place)))
                         .findFirst();
-        return new GroupStatus(report, ids.topic().id(), ids.id(), start, Optional.empty());
+        return new GroupStatus(
+                report,
+                ids.topic().id(),
+                ids.id(),
+                start,
+                Optional.of(PackedPlace.segment(state.next())),
+                Optional.empty());
     }
 
     /** Combines the partitions of a topic, at least one. The ids are those of the first. */
@@ -37,6 +44,7 @@ public record GroupStatus(
                 GroupReport.total(topic, partitions.stream().map(GroupStatus::report).toList()),
                 first.topicId,
                 first.groupId,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.of(partitions.size()));
     }

@@ -321,19 +321,15 @@ public final class Groups {
     }
 
     private CompletionStage<GroupStatus> status(GroupCoordinator group) {
+        StoredState store = group.store();
         return report(group)
+                .thenApply(
+                        report -> store.with(state -> GroupStatus.of(report, group.group(), state)))
                 .thenCompose(
-                        report ->
-                                group.store()
-                                        .confirmed()
+                        status ->
+                                store.confirmed()
                                         .exceptionallyCompose(Groups::unlessDiskIsFull)
-                                        .thenApply(
-                                                current ->
-                                                        GroupStatus.of(
-                                                                report,
-                                                                group.group(),
-                                                                group.store()
-                                                                        .with(GroupState::start))));
+                                        .thenApply(current -> status));
     }
 
     /** Retention asks for the positions of groups before it frees space, so GROUP must work. */

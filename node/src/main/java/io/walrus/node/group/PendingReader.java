@@ -1,6 +1,8 @@
 package io.walrus.node.group;
 
 import io.walrus.client.DeadLetter;
+import io.walrus.metadata.PartLimit;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.PlaceReader.Found;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.StoredRecord;
@@ -11,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * Reads pending entries. A redriven entry that its topic no longer has comes from its dead letter.
@@ -21,11 +24,17 @@ final class PendingReader {
     private final StoredState store;
     private final EntrySource originals;
     private final DeadLetters letters;
+    private final Supplier<Optional<TopicMetadata>> partition;
 
-    PendingReader(StoredState store, EntrySource originals, DeadLetters letters) {
+    PendingReader(
+            StoredState store,
+            EntrySource originals,
+            DeadLetters letters,
+            Supplier<Optional<TopicMetadata>> partition) {
         this.store = store;
         this.originals = originals;
         this.letters = letters;
+        this.partition = partition;
     }
 
     /** As {@link PlaceReader#read}; entries from letters come first. */
@@ -33,7 +42,28 @@ final class PendingReader {
         return places.isEmpty()
                 ? CompletableFuture.completedFuture(Found.NOTHING)
                 : PlaceReader.read(originals, places, bytesMax)
-                        .thenCompose(found -> withLetters(found, bytesMax));
+                        .thenCompose(found -> withLetters(withoutRenumbered(found), bytesMax));
+    }
+
+    /**
+     * A dead letter does not protect its place, which compaction may have given to another entry.
+     */
+    private Found withoutRenumbered(Found found) {
+        TopicMetadata topic = partition.get().filter(TopicMetadata::mayBeCompacted).orElse(null);
+        if (topic == null) {
+            return found;
+        }
+        var certain =
+                new Found(new ArrayList<>(), new ArrayList<>(found.gone()), found.unreadable());
+        for (PlacedEntry entry : found.entries()) {
+            if (PartLimit.mayHaveChanged(topic, PackedPlace.position(entry.place()))
+                    && letterOf(entry.place()).isPresent()) {
+                certain.gone().add(entry.place());
+            } else {
+                certain.entries().add(entry);
+            }
+        }
+        return certain;
     }
 
     /** Reads from one dead-letter topic. Entries with a letter elsewhere wait for the next pass. */

@@ -1,6 +1,7 @@
 package io.walrus.node.plane;
 
 import io.vertx.core.Future;
+import io.walrus.metadata.CompactionCommand.InUse;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OffsetsTopic;
@@ -8,12 +9,14 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupStatus;
 import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.storage.StoredTopic;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
- * Finds the first entry that each group still needs, so that retention can keep the rest. Both
+ * Finds the first entry that each group still needs, so that retention can keep the rest. The
  * methods fail unless all coordinators answer.
  */
 public record ReaderPositions(DataPlane plane, MetadataService metadata) {
@@ -25,22 +28,38 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
 
     /** Returns the first unfinished entry of each work-queue group. */
     public CompletionStage<List<CursorPosition>> ofGroups(TopicMetadata partition) {
-        StoredTopic stored = StoredTopic.of(partition);
-        return plane.groups(stored)
-                .compose(
-                        names ->
-                                Future.all(
-                                        names.stream()
-                                                .map(name -> positionOf(stored, name))
-                                                .toList()))
-                .map(all -> all.<CursorPosition>list())
+        return eachGroup(
+                        partition,
+                        group ->
+                                new CursorPosition(
+                                        group.report().segment(), group.report().offset()))
                 .toCompletionStage();
     }
 
-    private Future<CursorPosition> positionOf(StoredTopic partition, String group) {
-        return plane.group(partition, group)
-                .map(GroupStatus::report)
-                .map(report -> new CursorPosition(report.segment(), report.offset()));
+    /** Returns the places that the shared cursor and the work-queue groups refer to. */
+    public CompletionStage<List<InUse>> placesInUse(TopicMetadata partition) {
+        return eachGroup(
+                        partition,
+                        group ->
+                                new InUse(
+                                        group.report().segment(),
+                                        group.nextSegment().orElse(Integer.MAX_VALUE)))
+                .toCompletionStage()
+                .thenCombine(
+                        ofSharedCursor(StoredTopic.of(partition)),
+                        (groups, shared) -> {
+                            var all = new ArrayList<>(groups);
+                            all.add(new InUse(shared.segment(), shared.segment()));
+                            return all;
+                        });
+    }
+
+    private <T> Future<List<T>> eachGroup(TopicMetadata partition, Function<GroupStatus, T> fact) {
+        StoredTopic stored = StoredTopic.of(partition);
+        return plane.groups(stored)
+                .map(names -> names.stream().map(name -> plane.group(stored, name).map(fact)))
+                .compose(asked -> Future.all(asked.toList()))
+                .map(all -> all.<T>list());
     }
 
     /** Returns the committed place of each Kafka group. */

@@ -163,6 +163,7 @@ public final class ReplyCodecs {
                         start ->
                                 json.put("start_segment", start.segment())
                                         .put("start_offset", start.offset()));
+        status.nextSegment().ifPresent(number -> json.put("next_segment", number));
         status.partitions().ifPresent(count -> json.put("partitions", count));
         return json;
     }
@@ -195,6 +196,7 @@ public final class ReplyCodecs {
                 json.getLong("group_id", 0L),
                 Optional.ofNullable(json.getInteger("start_segment"))
                         .map(segment -> new CursorPosition(segment, json.getLong("start_offset"))),
+                Optional.ofNullable(json.getInteger("next_segment")),
                 Optional.ofNullable(json.getInteger("partitions")));
     }
 

@@ -2,6 +2,7 @@ package io.walrus.node.read;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Compacted;
+import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
@@ -154,6 +155,14 @@ public final class SegmentReader {
      * misread a place that they have given out. The lease protects the open segment from that.
      */
     public CompletionStage<Void> confirm(TopicMetadata topic, CursorPosition place) {
+        return confirm(topic, place, true);
+    }
+
+    /**
+     * @param keepsPlace whether the reader continues from a place rather than a topic offset, so
+     *     that it must wait while places are renumbered
+     */
+    CompletionStage<Void> confirm(TopicMetadata topic, CursorPosition place, boolean keepsPlace) {
         boolean isOpen =
                 topic.openSegment().isPresent() && place.segment() >= topic.lastSegment().number();
         if (isOpen || !topic.mayBeCompacted()) {
@@ -167,11 +176,16 @@ public final class SegmentReader {
                             }
                             TopicMetadata now =
                                     StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic);
-                            if (!compactionAt(topic, place).equals(compactionAt(now, place))) {
+                            if (!compactionAt(topic, place).equals(compactionAt(now, place))
+                                    || (keepsPlace && isRenumbering(now))) {
                                 throw ReadErrors.compacted(
                                         new SegmentId(topic.name(), place.segment()));
                             }
                         });
+    }
+
+    private static boolean isRenumbering(TopicMetadata topic) {
+        return topic.compaction().filter(CompactionState::isRenumbering).isPresent();
     }
 
     private static Optional<Compacted> compactionAt(TopicMetadata topic, CursorPosition place) {

@@ -41,7 +41,7 @@ public final class TopicReads {
      */
     public CompletionStage<ReadResult> read(
             TopicMetadata topic, CursorPosition place, RecordSink sink) {
-        return segments.confirm(topic, place)
+        return segments.confirm(topic, place, false)
                 .thenCompose(confirmed -> readFrom(topic, startOfRead(topic, place), sink));
     }
 

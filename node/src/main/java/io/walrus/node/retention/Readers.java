@@ -43,11 +43,6 @@ public final class Readers {
         this.groups = groups;
     }
 
-    /** The first entry that each work-queue group has still to do. */
-    public CompletionStage<List<CursorPosition>> ofGroups(TopicMetadata topic) {
-        return groups.apply(topic);
-    }
-
     /**
      * By name: the named cursors, the shared one once it was used, and the slowest group of each
      * protocol. Fails if a position is unknown, so that nothing is removed that a reader might

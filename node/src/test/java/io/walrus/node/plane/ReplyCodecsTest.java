@@ -46,10 +46,15 @@ final class ReplyCodecsTest {
         assertReply(
                 ReplyCodecs.GROUP,
                 new GroupStatus(
-                        REPORT, 20, 21, Optional.of(new CursorPosition(2, 5)), Optional.empty()),
+                        REPORT,
+                        20,
+                        21,
+                        Optional.of(new CursorPosition(2, 5)),
+                        Optional.of(11),
+                        Optional.empty()),
                 "{"
                         + REPORT_FIELDS
-                        + ",'topic_id':20,'group_id':21,'last_take_millis':13,'start_segment':2,'start_offset':5}");
+                        + ",'topic_id':20,'group_id':21,'last_take_millis':13,'start_segment':2,'start_offset':5,'next_segment':11}");
     }
 
     @Test
@@ -79,8 +84,10 @@ final class ReplyCodecsTest {
                 GroupStatus.total(
                         "t",
                         List.of(
-                                new GroupStatus(REPORT, 20, 21, start, Optional.empty()),
-                                new GroupStatus(other, 22, 23, start, Optional.empty()))),
+                                new GroupStatus(
+                                        REPORT, 20, 21, start, Optional.of(3), Optional.empty()),
+                                new GroupStatus(
+                                        other, 22, 23, start, Optional.of(3), Optional.empty()))),
                 "{'topic':'t','group':'g','waiting':2,'blocked':3,'delayed':4,'taken':5,'overdue':6,'redelivered':7,'dead_letters':8,'missed':9,'oldest_millis':90,'segment':0,'offset':0,'max_deliveries':12,'dead_letter_topic':'dead','by_key':true,'topic_id':20,'group_id':21,'last_take_millis':13,'last_ack_millis':40,'partitions':2}");
     }
 

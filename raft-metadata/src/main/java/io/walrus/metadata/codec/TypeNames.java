@@ -95,6 +95,9 @@ final class TypeNames {
         @JsonSubTypes.Type(
                 value = CompactionCommand.PublishCompacted.class,
                 name = "publish-compacted"),
+        @JsonSubTypes.Type(
+                value = CompactionCommand.BeginRenumbering.class,
+                name = "begin-renumbering"),
         @JsonSubTypes.Type(value = CompactionCommand.EndCompaction.class, name = "end-compaction"),
         @JsonSubTypes.Type(value = InGeneration.class, name = "in-generation"),
         @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier"),

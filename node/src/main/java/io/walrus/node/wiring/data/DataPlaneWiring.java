@@ -267,6 +267,7 @@ public final class DataPlaneWiring {
                                         positions::ofSharedCursor,
                                         positions::ofGroups,
                                         positions::ofKafkaGroups),
+                                positions::placesInUse,
                                 appends::checkpointProducers,
                                 load,
                                 memory.budget(NodeMemory.Use.READ_AHEAD),
