@@ -6,6 +6,7 @@ import io.walrus.wal.EntryVisitor;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Neighbouring entries of a packed segment, uncompressed. A block is filled by one thread, and is
@@ -45,6 +46,9 @@ final class PackedBlock implements BlockCache.Cached {
 
     /** The memory of an entry's offset, time and position. */
     private static final int ENTRY_OVERHEAD_BYTES = 20;
+
+    /** Room for the next block of a scan to be a little larger. */
+    private static final int SLACK_BYTES_MAX = 2 << 10;
 
     private long[] offsets;
     private long[] appendedMillis;
@@ -244,15 +248,23 @@ final class PackedBlock implements BlockCache.Cached {
     }
 
     static PackedBlock decode(StoredBlock stored) {
+        return decode(stored, null);
+    }
+
+    /**
+     * @param spare a block that nothing reads any more. Its array is reused if it has about the
+     *     right size, which keeps a scan within the processor's cache
+     */
+    static PackedBlock decode(StoredBlock stored, @Nullable PackedBlock spare) {
         try {
-            return decodeSections(stored.require(StoredBlock.ENTRIES));
+            return decodeSections(stored.require(StoredBlock.ENTRIES), spare);
         } catch (IndexOutOfBoundsException malformed) {
             throw StoredBlock.damaged("its sections do not fit together");
         }
     }
 
     /** The bodies are decompressed to the end of the array, and then move forward one by one. */
-    private static PackedBlock decodeSections(StoredBlock stored) {
+    private static PackedBlock decodeSections(StoredBlock stored, @Nullable PackedBlock spare) {
         VarBytes.Reader numbers = stored.numbers(0);
         byte[] flags = stored.section(1);
         VarBytes.Reader lengths = stored.numbers(2);
@@ -266,7 +278,8 @@ final class PackedBlock implements BlockCache.Cached {
             throw StoredBlock.damaged(
                     "it claims %d entries of %d bytes".formatted(flags.length, entryBytes));
         }
-        var block = new PackedBlock(flags.length, (int) entryBytes);
+        var block = new PackedBlock(flags.length, 0);
+        block.entries = arrayFor((int) entryBytes, spare);
         int body = (int) entryBytes - stored.length(3);
         stored.decompress(3, block.entries, body);
         ByteBuffer out = ByteBuffer.wrap(block.entries);
@@ -281,6 +294,14 @@ final class PackedBlock implements BlockCache.Cached {
                     "expected %d bytes, found %d".formatted(entryBytes, block.entryBytes()));
         }
         return block;
+    }
+
+    /** The cache charges a block for its entries, so the array must not be much larger. */
+    private static byte[] arrayFor(int bytes, @Nullable PackedBlock spare) {
+        int slack = spare == null ? -1 : spare.entries.length - bytes;
+        return spare != null && slack >= 0 && slack <= bytes / 16
+                ? spare.entries
+                : new byte[bytes + Math.min(bytes / 32, SLACK_BYTES_MAX)];
     }
 
     private static void predict(int flags, Prediction expected, VarBytes.Reader numbers) {

@@ -6,6 +6,7 @@ import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -65,17 +66,19 @@ final class PackedSegment {
         return index().size(count);
     }
 
-    /** As {@link SegmentLog#visit}. */
+    /** As {@link SegmentLog#visit}. Only the block in which the visitor stops is cached. */
     long visit(long offset, EntryVisitor visitor) {
         if (offset >= count) {
             return offset;
         }
         PackedIndex index = index();
         boolean hasVisited = false;
+        PackedBlock spare = null;
         for (int number = index.blockOf(offset); number < index.rows().size(); number++) {
+            boolean isShared = isReadingAhead.get() || cache.find(this, number) != null;
             PackedBlock block;
             try {
-                block = block(index, number);
+                block = isShared ? block(index, number) : readBlock(index, number, spare);
             } catch (WalException unreadable) {
                 if (hasVisited) {
                     return index.rows().get(number).firstOffset();
@@ -85,10 +88,15 @@ final class PackedSegment {
             int from = block.indexOf(offset);
             int stop = block.visit(from, visitor);
             if (stop < block.count()) {
+                cache.get(this, number, () -> block);
                 return block.offset(stop) + 1;
             }
             hasVisited |= from < block.count();
-            cache.discard(this, number);
+            if (isShared) {
+                cache.discard(this, number);
+            } else {
+                spare = block;
+            }
         }
         return count;
     }
@@ -102,7 +110,9 @@ final class PackedSegment {
                 (at, millis, stored) -> {
                     bytes[0] += stored.remaining();
                     if (entries.isEmpty() || bytes[0] <= bytesMax) {
-                        entries.add(new Entry(at, millis, stored.slice().asReadOnlyBuffer()));
+                        ByteBuffer copy =
+                                ByteBuffer.allocate(stored.remaining()).put(stored.slice());
+                        entries.add(new Entry(at, millis, copy.flip().asReadOnlyBuffer()));
                     }
                     return bytes[0] < bytesMax && entries.size() < BATCH_ENTRIES_MAX;
                 });
@@ -209,8 +219,12 @@ final class PackedSegment {
     }
 
     private PackedBlock block(PackedIndex index, int number) {
+        return (PackedBlock) cache.get(this, number, () -> readBlock(index, number, null));
+    }
+
+    private PackedBlock readBlock(PackedIndex index, int number, @Nullable PackedBlock spare) {
         try {
-            var block = (PackedBlock) cache.get(this, number, () -> readBlock(number));
+            PackedBlock block = PackedBlock.decode(read(wal, stream, number + 1L), spare);
             requireFirst(index.rows().get(number), block.offset(0));
             return block;
         } catch (WalException refused) {
@@ -244,10 +258,6 @@ final class PackedSegment {
         }
     }
 
-    private PackedBlock readBlock(long number) {
-        return PackedBlock.decode(read(wal, stream, number + 1));
-    }
-
     private PackedIndex index() {
         return (PackedIndex) cache.get(this, INDEX, this::readIndex);
     }
@@ -278,7 +288,7 @@ final class PackedSegment {
         long nextOffset = 0;
         for (long number = 0; number < blockCount; number++) {
             try {
-                PackedBlock block = readBlock(number);
+                PackedBlock block = PackedBlock.decode(read(wal, stream, number + 1));
                 index.add(block);
                 nextOffset = block.offset(block.count() - 1) + 1;
             } catch (WalException refused) {

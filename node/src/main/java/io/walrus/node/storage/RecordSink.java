@@ -45,6 +45,11 @@ public interface RecordSink {
     /** How many bytes to request if another node has the entries. It sends at least one entry. */
     int bytesWanted();
 
+    /** Whether another thread should decompress the entries that follow this read. */
+    default boolean wantsReadAhead() {
+        return true;
+    }
+
     /** Keeps another node from sending entries that the sink would refuse. */
     default Reach reach() {
         return Reach.SEGMENT;

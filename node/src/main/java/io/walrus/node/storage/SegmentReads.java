@@ -199,7 +199,9 @@ public final class SegmentReads {
         ReadResult result = new Pass(segment, offset, end, sink).run();
         PackedSegment blocks = packed.find(segment);
         if (blocks != null) {
-            blocks.readAhead(offset, result.next().offset(), workers);
+            if (sink.wantsReadAhead()) {
+                blocks.readAhead(offset, result.next().offset(), workers);
+            }
         } else if (readsMemory && result.count() == sink.entriesMax()) {
             long next = result.next().offset();
             warm.afterRead(

@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Fills the batches of fetches, and reads ahead for consumers that are catching up.
  *
  * <p>A consumer sends its next fetch only when it has processed the last reply, so the node
- * prepares that reply in the meantime. Only compaction changes acknowledged entries, so until its
+ * prepares the next few in the meantime. Only compaction changes acknowledged entries, so until its
  * next pass a prepared reply is valid for any consumer that asks for the same offset. Any thread
  * may call.
  */
@@ -28,6 +28,9 @@ final class FetchReads {
 
     /** A consumer that takes longer than this gains little from reading ahead. */
     private static final long KEEP_MILLIS = 1_000;
+
+    /** With only one, the node and the consumer would often wait for each other. */
+    private static final int REPLIES_AHEAD = 3;
 
     /** What to read of a partition: the entries before {@code end}, up to {@code bytesMax}. */
     record Range(TopicMetadata partition, long end, int bytesMax) {}
@@ -38,7 +41,13 @@ final class FetchReads {
         }
     }
 
-    private record Ahead(CompletableFuture<FetchedRecords> records, Reservation memory) {}
+    /**
+     * @param nextOffset completes only if the reply is full, with the start of the one after it
+     */
+    private record Ahead(
+            CompletableFuture<FetchedRecords> records,
+            CompletableFuture<Long> nextOffset,
+            Reservation memory) {}
 
     private final TopicReads reads;
     private final MemoryBudget budget;
@@ -80,24 +89,50 @@ final class FetchReads {
 
     /** Starts to read from an offset, unless that would take the memory of the node's groups. */
     void readAhead(Range range, long topicOffset) {
-        if (budget.freeBytes() - range.bytesMax() < budget.limitBytes() / 2
-                || range.partition().compaction().filter(CompactionState::isRunning).isPresent()) {
-            return;
+        if (range.partition().compaction().filter(CompactionState::isRunning).isEmpty()) {
+            readAhead(range, topicOffset, 1);
         }
+    }
+
+    /**
+     * Later replies get a smaller share of the memory, so that other partitions get their first.
+     */
+    private void readAhead(Range range, long topicOffset, int depth) {
         var start = new Start(range.partition(), topicOffset);
-        var ahead = new Ahead(new CompletableFuture<>(), budget.newReservation());
+        long usedBytesMax = budget.limitBytes() / (depth == 1 ? 2 : 8);
+        if (!prepared.containsKey(start) && budget.usedBytes() + range.bytesMax() <= usedBytesMax) {
+            prepare(range, start, depth * KEEP_MILLIS);
+        }
+        Ahead ahead = prepared.get(start);
+        if (ahead != null && depth < REPLIES_AHEAD) {
+            var unused = ahead.nextOffset().thenAccept(next -> readAhead(range, next, depth + 1));
+        }
+    }
+
+    private void prepare(Range range, Start start, long keepMillis) {
+        var ahead =
+                new Ahead(
+                        new CompletableFuture<>(),
+                        new CompletableFuture<>(),
+                        budget.newReservation());
+        ahead.memory().add(range.bytesMax());
         if (prepared.putIfAbsent(start, ahead) != null) {
             ahead.memory().close();
             return;
         }
-        ahead.memory().add(range.bytesMax());
-        FetchedRecords records = emptyAt(topicOffset);
+        FetchedRecords records = emptyAt(start.topicOffset());
         records.limit(range.bytesMax(), 0, range.end());
         // After a failure, the fetch itself continues at the entry that failed.
         CompletableFuture.completedStage(records)
                 .thenCompose(empty -> fill(range, empty))
-                .whenComplete((done, failure) -> ahead.records().complete(records));
-        scheduler.schedule(KEEP_MILLIS, () -> discard(start));
+                .whenComplete(
+                        (done, failure) -> {
+                            if (records.isFull() && records.bytes() > 0) {
+                                ahead.nextOffset().complete(records.nextOffset());
+                            }
+                            ahead.records().complete(records);
+                        });
+        scheduler.schedule(keepMillis, () -> discard(start));
     }
 
     /** The timer knows only the key, so it keeps no records alive that a fetch has taken. */

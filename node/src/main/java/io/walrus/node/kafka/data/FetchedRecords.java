@@ -104,6 +104,12 @@ final class FetchedRecords implements RecordSink {
         return bytesMax - bytes();
     }
 
+    /** {@link FetchReads} prepares the whole next reply instead. */
+    @Override
+    public boolean wantsReadAhead() {
+        return false;
+    }
+
     long nextOffset() {
         return nextOffset;
     }
