@@ -157,24 +157,30 @@ final class CompactionPass {
 
     private CompletionStage<Void> compact(List<SegmentMetadata> stretch) {
         var obsolete = new ObsoleteRecords(plan, stretch);
-        long fixedBytes = BUFFER_BYTES + obsolete.memoryBytes();
+
         boolean cleans = plan.work() == Work.CLEAN;
-        return (cleans ? mark(obsolete, fixedBytes) : DONE)
+        return (cleans ? mark(obsolete) : DONE)
                 .thenCompose(
                         marked -> {
-                            memory.resize(fixedBytes);
+                            memory.resize(BUFFER_BYTES + obsolete.memoryBytes());
                             return scanner.forEach(
                                     MergePlan.runsOf(plan.facts(), obsolete.inputs(), cleans),
                                     run -> rewrite(run, obsolete));
                         });
     }
 
-    private CompletionStage<Void> mark(ObsoleteRecords obsolete, long fixedBytes) {
-        long mapBytesMax = Math.max(workingBytes / 2, workingBytes - obsolete.memoryBytes());
-        var map = new KeyMap((int) Math.min(options.keysMax(), mapBytesMax / KeyMap.BYTES_PER_KEY));
+    private CompletionStage<Void> mark(ObsoleteRecords obsolete) {
+        var map = new KeyMap(options.keysMax());
         // No client knows this clock, and a simulation can repeat it.
         var hash = new KeyHash(node.scheduler().nanoTime(), node.self().storeId().hashCode());
-        return obsolete.mark(scanner, hash, map, bytes -> memory.resize(fixedBytes + bytes));
+        return obsolete.mark(
+                scanner,
+                hash,
+                map,
+                () -> {
+                    map.limitTo(Math.max(workingBytes / 2, workingBytes - obsolete.memoryBytes()));
+                    memory.resize(BUFFER_BYTES + obsolete.memoryBytes() + map.memoryBytes());
+                });
     }
 
     /** Retention may remove segments more often than a pass can finish, so it must not end one. */

@@ -1,6 +1,7 @@
 package io.walrus.node.compaction;
 
 import java.util.Arrays;
+import java.util.function.IntConsumer;
 
 /**
  * Maps the 128-bit hashes of keys to numbers, for one slice of all hashes at a time.
@@ -14,8 +15,6 @@ import java.util.Arrays;
  */
 final class KeyMap {
 
-    static final int ABSENT = -1;
-
     /** A slot has 20 bytes, and the tables of a full map are at least three quarters full. */
     static final int BYTES_PER_KEY = 27;
 
@@ -27,9 +26,9 @@ final class KeyMap {
     private static final double LOAD_MAX = 0.85;
     private static final long SLICES_END = 1L << 62;
 
-    private final int keysMax;
     private final int[][] tables = new int[1 << TABLE_BITS][];
     private final int[] sizes = new int[1 << TABLE_BITS];
+    private int keysMax;
     private int size;
     private long sliceStart;
     private long sliceEnd = SLICES_END;
@@ -39,37 +38,45 @@ final class KeyMap {
         clear();
     }
 
-    /**
-     * Maps a key to a value from 0 to 2^31 - 2, unless it is outside the slice.
-     *
-     * @return the previous value, or {@link #ABSENT}
-     */
-    int put(long high, long low, int value) {
+    /** Maps a key to a value from 0 to 2^31 - 2, unless it is outside the slice. */
+    void put(long high, long low, int value) {
         if (!isInSlice(high)) {
-            return ABSENT;
+            return;
         }
         int index = tableOf(low);
         int[] table = tables[index];
         int at = find(table, high, low);
-        int previous = table[at] - 1;
+        boolean isNew = table[at] == 0;
         table[at] = value + 1;
-        if (previous == ABSENT) {
+        if (isNew) {
             table[at + 1] = (int) (high >>> 32);
             table[at + 2] = (int) high;
             table[at + 3] = (int) (low >>> 32);
             table[at + 4] = (int) low;
             added(index);
         }
-        return previous;
     }
 
-    boolean contains(long high, long low) {
+    /** Returns whether a key belongs to the slice, but was not put. */
+    boolean lacks(long high, long low) {
         int[] table = tables[tableOf(low)];
-        return isInSlice(high) && table[find(table, high, low)] != 0;
+        return isInSlice(high) && table[find(table, high, low)] == 0;
     }
 
-    /** Empties the map and moves to the next slice. Returns false if this one was the last. */
-    boolean nextSlice() {
+    /** Lowers the limit, which may narrow the slice. */
+    void limitTo(long bytesMax) {
+        keysMax = (int) Math.max(1, Math.min(keysMax, bytesMax / BYTES_PER_KEY));
+        narrow();
+    }
+
+    /**
+     * Empties the map and moves to the next slice. Returns false if this one was the last.
+     *
+     * @param values gets the last value of each key, after the hashes have released their memory
+     */
+    boolean nextSlice(IntConsumer values) {
+        Arrays.setAll(tables, this::valuesOf);
+        Arrays.stream(tables).flatMapToInt(Arrays::stream).forEach(values);
         long width = sliceEnd - sliceStart;
         sliceStart = sliceEnd;
         sliceEnd = Math.min(SLICES_END, sliceStart + (2L * size < keysMax ? 2 * width : width));
@@ -85,11 +92,27 @@ final class KeyMap {
         return ints * Integer.BYTES;
     }
 
+    private int[] valuesOf(int index) {
+        int[] table = tables[index];
+        var values = new int[sizes[index]];
+        int count = 0;
+        for (int at = 0; at < table.length; at += SLOT_INTS) {
+            if (table[at] != 0) {
+                values[count++] = table[at] - 1;
+            }
+        }
+        return values;
+    }
+
     private void added(int index) {
         size++;
         if (++sizes[index] * (double) SLOT_INTS > tables[index].length * LOAD_MAX) {
             rebuild(index, size < keysMax / 2 ? 2 : 1.125);
         }
+        narrow();
+    }
+
+    private void narrow() {
         while (size > keysMax) {
             sliceEnd -= (sliceEnd - sliceStart) / 8;
             for (int each = 0; each < tables.length; each++) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Copies the survivors of a run of segments into one packed segment. A reader's thread must not
@@ -66,27 +67,31 @@ final class RunWriter {
     }
 
     private final class Survivors implements SegmentScanner.Batch {
-        private final SegmentMetadata input;
-        private final int firstBit;
+
+        private final LongUnaryOperator nextSurvivor;
         private final long shift;
         private final List<Compacted.Part> parts;
         private int nextPart;
+        private long needed = -1;
 
         Survivors(SegmentMetadata input) {
-            this.input = input;
-            this.firstBit = obsolete.firstBitOf(input);
+
+            this.nextSurvivor = obsolete.nextSurvivorIn(input);
             this.shift = shiftOf(input);
             this.parts = input.parts();
         }
 
         @Override
         public long nextNeeded(long index) {
-            return obsolete.nextSurvivor(input, index);
+            if (needed < index) {
+                needed = nextSurvivor.applyAsLong(index);
+            }
+            return needed;
         }
 
         @Override
         public void add(long index, long offset, long appendedMillis, ByteBuffer stored) {
-            if (obsolete.isObsolete(firstBit + (int) index)) {
+            if (nextNeeded(index) != index) {
                 return;
             }
             notePartOf(offset);
@@ -101,7 +106,7 @@ final class RunWriter {
         }
 
         @Override
-        public long flush() {
+        public long flush(Runnable afterEntry) {
             int end = buffer.position();
             int at = 0;
             while (at < end) {
@@ -109,6 +114,7 @@ final class RunWriter {
                 long appendedMillis = buffer.getLong();
                 at += PREFIX_BYTES + buffer.getInt();
                 writer.add(offset, appendedMillis, buffer.limit(at));
+                afterEntry.run();
             }
             buffer.clear();
             return end;

@@ -8,6 +8,7 @@ import io.walrus.node.storage.ReadResult;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.TimeSlice;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -29,11 +30,14 @@ final class SegmentScanner {
     static final int STEP_ENTRIES_MAX = 16_384;
     static final int STEP_BYTES_MAX = 1 << 20;
 
-    /** An append may have to wait for the processor until a step has ended. */
+    /** Spreads throttled work evenly over time. */
     private static final int BUSY_STEP_BYTES_MAX = 128 << 10;
 
     /** Reading an entry costs this many times less than rewriting it. */
     private static final int READS_PER_WRITE = 4;
+
+    /** Reading the clock costs a tenth as much as scanning an entry. */
+    private static final int ENTRIES_PER_CHECK = 16;
 
     /** Collects the entries of one step. */
     interface Batch {
@@ -45,7 +49,7 @@ final class SegmentScanner {
         void add(long index, long offset, long appendedMillis, ByteBuffer stored);
 
         /** Processes and forgets the entries, on a storage worker. Returns the bytes it wrote. */
-        long flush();
+        long flush(Runnable afterEntry);
 
         /** Returns the first index from this one on whose entry is needed. */
         default long nextNeeded(long index) {
@@ -57,6 +61,12 @@ final class SegmentScanner {
     private final CleanerNode node;
     private final Throttle throttle;
     private final LongConsumer afterStep;
+    private final TimeSlice slice;
+
+    /** Whether the node took appends when the current step began. */
+    private boolean isBusy;
+
+    private int entries;
 
     /**
      * @param afterStep gets the bytes that a step has read, and throws to end the scan
@@ -66,6 +76,7 @@ final class SegmentScanner {
         this.node = node;
         this.throttle = throttle;
         this.afterStep = afterStep;
+        this.slice = new TimeSlice(node.scheduler());
     }
 
     /**
@@ -83,8 +94,19 @@ final class SegmentScanner {
                                                 : CompletableFuture.failedStage(failure));
     }
 
+    /** Keeps an append from waiting for a whole step. */
+    void giveWay() {
+        if (isBusy && ++entries % ENTRIES_PER_CHECK == 0) {
+            slice.yieldIfOver();
+        }
+    }
+
     boolean isRemoved(SegmentMetadata segment) {
         return topic.segment(segment.number()).isRemovedIn(node.metadata().view());
+    }
+
+    <T> CompletionStage<T> onWorker(Supplier<T> work) {
+        return node.store().onWorker(work);
     }
 
     /** Runs an action for one item after the other, until one fails. */
@@ -107,7 +129,7 @@ final class SegmentScanner {
 
     private void repeat(Supplier<CompletionStage<Boolean>> step, CompletableFuture<Void> done) {
         var unused =
-                DONE.thenCompose(start -> node.store().onWorker(step))
+                DONE.thenCompose(start -> onWorker(step))
                         .thenCompose(Function.identity())
                         .whenComplete(
                                 (hasMore, failure) -> {
@@ -146,7 +168,7 @@ final class SegmentScanner {
         }
 
         CompletionStage<Boolean> step() {
-            long written = batch.flush();
+            long written = batch.flush(SegmentScanner.this::giveWay);
             long read = stepBytes;
             stepBytes = 0;
             afterStep.accept(read);
@@ -156,15 +178,10 @@ final class SegmentScanner {
                 index = needed;
                 offset = needed;
             }
-            boolean isIdle = node.load().isIdle();
-            stepBytesMax = isIdle ? STEP_BYTES_MAX : BUSY_STEP_BYTES_MAX;
-            long cost =
-                    isIdle
-                            ? 0
-                            : node.load()
-                                    .costOf(
-                                            written + read / READS_PER_WRITE,
-                                            throttle.bytesPerSecond());
+            isBusy = !node.load().isIdle();
+            stepBytesMax = isBusy ? BUSY_STEP_BYTES_MAX : STEP_BYTES_MAX;
+            long bytes = written + read / READS_PER_WRITE;
+            long cost = isBusy ? node.load().costOf(bytes, throttle.bytesPerSecond()) : 0;
             return throttle.after(cost)
                     .thenCompose(
                             paid ->
@@ -193,6 +210,7 @@ final class SegmentScanner {
             }
             stepBytes += stored.remaining();
             batch.add(index++, entryOffset, appendedMillis, stored);
+            giveWay();
             return true;
         }
 
@@ -204,6 +222,12 @@ final class SegmentScanner {
         @Override
         public int bytesWanted() {
             return stepBytesMax;
+        }
+
+        /** A pass takes a second processor only if no append needs it. */
+        @Override
+        public boolean wantsReadAhead() {
+            return !isBusy;
         }
     }
 }

@@ -6,6 +6,7 @@ import static io.walrus.node.storage.SegmentStreams.streamOf;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.TimeSlice;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
@@ -36,6 +37,7 @@ public final class PackedSegments {
     private final BlockCodec codec;
     private final int blockBytes;
     private final BlockCache cache;
+    private final Scheduler scheduler;
     private final Map<StoredSegment, PackedSegment> sealed = new ConcurrentHashMap<>();
     private final Map<StoredSegment, PackedWriter> writers = new ConcurrentHashMap<>();
 
@@ -57,6 +59,7 @@ public final class PackedSegments {
         this.codec = options.codec();
         this.blockBytes = options.blockBytes();
         this.cache = new BlockCache(scheduler);
+        this.scheduler = scheduler;
         var leftovers = new ArrayList<String>();
         for (String stream : wal.topics()) {
             SegmentStreams.packedIn(stream).ifPresent(segment -> recover(segment, leftovers));
@@ -160,7 +163,9 @@ public final class PackedSegments {
      * @throws SegmentStateException if the segment is already packed here
      */
     public PackedWriter writer(StoredSegment segment, long count) {
-        var writer = new PackedWriter(this, wal, segment, count, codec, blockBytes);
+        var writer =
+                new PackedWriter(
+                        this, wal, segment, count, codec, blockBytes, new TimeSlice(scheduler));
         PackedWriter earlier = writers.put(segment, writer);
         try {
             if (earlier != null) {

@@ -1,6 +1,7 @@
 package io.walrus.node.storage;
 
 import io.walrus.metadata.SegmentSize;
+import io.walrus.node.task.TimeSlice;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 
@@ -24,6 +25,7 @@ public final class PackedWriter {
     private final long count;
     private final BlockCodec codec;
     private final int blockBytes;
+    private final TimeSlice slice;
     private final PackedIndex index = new PackedIndex();
 
     private PackedBlock block;
@@ -38,7 +40,9 @@ public final class PackedWriter {
             StoredSegment segment,
             long count,
             BlockCodec codec,
-            int blockBytes) {
+            int blockBytes,
+            TimeSlice slice) {
+        this.slice = slice;
         this.store = store;
         this.wal = wal;
         this.segment = segment;
@@ -117,12 +121,15 @@ public final class PackedWriter {
         if (block.count() == 0) {
             return;
         }
+        slice.yieldIfOver();
         StoredBlock stored = block.encode(codec);
+        slice.yieldIfOver();
         // The original is deleted later, so a fault of the codec or the memory must show now.
         if (!PackedBlock.decode(stored).hasSameEntries(block)) {
             throw new IllegalStateException(
                     "a block of %s differs from its entries after compression".formatted(segment));
         }
+        slice.yieldIfOver();
         write(stored);
         index.add(block);
         if (block.entryBytes() > blockBytes) {

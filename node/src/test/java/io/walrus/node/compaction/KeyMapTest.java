@@ -18,27 +18,50 @@ final class KeyMapTest {
 
     @ParameterizedTest
     @CsvSource({"200, 1, 600", "200, 5, 100", "50000, 50000, 1", "200000, 50000, 6"})
-    void findsEveryRepeatedKeyWithinItsMemory(int keys, int keysMax, int scansMax) {
+    void findsTheLatestRecordOfEveryKeyWithinItsMemory(int keys, int keysMax, int scansMax) {
         var map = new KeyMap(keysMax);
         long emptyBytes = map.memoryBytes();
-        var replaced = new BitSet();
+        var latest = new BitSet();
         int scans = 0;
         do {
             scans++;
             for (int record = 0; record < 2 * keys; record++) {
                 hash.hash(ByteBuffer.allocate(4).putInt(record % keys), 0, 4, out, 0);
-                int previous = map.put(out[0], out[1], record);
-                if (previous != KeyMap.ABSENT) {
-                    replaced.set(previous);
-                }
+                map.put(out[0], out[1], record);
             }
             assertThat(map.memoryBytes())
                     .isLessThanOrEqualTo(2 * emptyBytes + (long) keysMax * KeyMap.BYTES_PER_KEY);
-        } while (map.nextSlice());
+        } while (map.nextSlice(latest::set));
 
-        assertThat(replaced.cardinality()).isEqualTo(keys);
-        assertThat(replaced.length()).isEqualTo(keys);
+        assertThat(latest.cardinality()).isEqualTo(keys);
+        assertThat(latest.nextSetBit(0)).isEqualTo(keys);
         assertThat(scans).isLessThanOrEqualTo(scansMax);
+    }
+
+    @Test
+    void keysThatALowerLimitDropsAreLeftToALaterSlice() {
+        int keys = 20_000;
+        long bytesMax = keys / 3L * KeyMap.BYTES_PER_KEY;
+        var map = new KeyMap(keys);
+        long emptyBytes = map.memoryBytes();
+        var latest = new BitSet();
+        var absent = new BitSet();
+        do {
+            for (int key = 0; key < 2 * keys; key += 2) {
+                hash.hash(ByteBuffer.allocate(4).putInt(key), 0, 4, out, 0);
+                map.put(out[0], out[1], key);
+            }
+            map.limitTo(bytesMax);
+            assertThat(map.memoryBytes()).isLessThanOrEqualTo(2 * emptyBytes + bytesMax);
+            for (int key = 0; key < 2 * keys; key++) {
+                hash.hash(ByteBuffer.allocate(4).putInt(key), 0, 4, out, 0);
+                absent.set(key, absent.get(key) || map.lacks(out[0], out[1]));
+            }
+        } while (map.nextSlice(latest::set));
+
+        assertThat(latest.cardinality()).isEqualTo(keys);
+        assertThat(absent.cardinality()).isEqualTo(keys);
+        assertThat(absent.intersects(latest)).isFalse();
     }
 
     @Test
@@ -46,9 +69,9 @@ final class KeyMapTest {
         var map = new KeyMap(10_000_000);
         map.put(1, 2, 0);
 
-        assertThat(map.contains(1, 2)).isTrue();
-        assertThat(map.contains(1, 2 + (1L << 40))).isFalse();
-        assertThat(map.contains(3, 2)).isFalse();
+        assertThat(map.lacks(1, 2)).isFalse();
+        assertThat(map.lacks(1, 2 + (1L << 40))).isTrue();
+        assertThat(map.lacks(3, 2)).isTrue();
         assertThat(map.memoryBytes()).isLessThan(10_000);
     }
 
