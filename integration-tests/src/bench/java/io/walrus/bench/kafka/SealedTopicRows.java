@@ -70,7 +70,7 @@ final class SealedTopicRows {
                     case DISK -> data.diskPercent(row.workload().codec());
                     case COLD_READ -> data.read(data.histories().get(round + 1));
                     case P99_COMPRESSING -> data.p99PercentWhileCompressing();
-                    case P99_COMPACTING -> data.p99PercentWhileCompacting(RECORDS, KEYS);
+                    case P99_COMPACTING -> data.p99PercentWhileCompacting(RECORDS / 4, KEYS / 4);
                     case COMPACT -> data.compactionMillis(RECORDS, KEYS);
                     case COMPACT_MORE_RECORDS -> data.compactionMillis(10 * RECORDS, KEYS);
                     case COMPACT_MORE_KEYS -> data.compactionMillis(10 * RECORDS, 10 * KEYS);
@@ -86,11 +86,11 @@ final class SealedTopicRows {
                 server.data().diskPercent("none");
             }
             server.brokers().restartCold();
-            History first = server.data().histories().get(0);
-            long end = System.nanoTime() + (long) (options.warmupSeconds * 1e9);
-            do {
-                server.data().read(first);
-            } while (System.nanoTime() - end < 0);
-        }
+}
+// In turns, so that neither server is idle for long before the first round.
+long end = System.nanoTime() + (long) (servers.size() * options.warmupSeconds * 1e9);
+do {
+for (Server server : servers) { server.data().read(server.data().histories().get(0)); }
+} while (System.nanoTime() - end < 0);
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.bench.kafka;
 
+import java.util.stream.LongStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -37,7 +38,8 @@ final class SealedTopics {
     private static final Duration QUIET = Duration.ofSeconds(4);
 
     private static final Duration TIMEOUT = Duration.ofMinutes(20);
-    private static final Duration LATENCY_RUN = Duration.ofSeconds(4);
+    private static final Duration LATENCY_RUN = Duration.ofSeconds(8);
+private static final int WARM_UP_APPENDS = 150_000; private static final int APPENDS_PER_CHECK = 1_000;
     private static final long APPEND_INTERVAL_NANOS = 500_000;
 
     /** A topic, and the number of records that were written to it. */
@@ -45,7 +47,7 @@ final class SealedTopics {
 
     private final Brokers brokers;
     private final Random random = new Random(1);
-    private final List<History> histories = new ArrayList<>();
+    private final List<History> histories = new ArrayList<>(); private int warmUpAppends;
 
     SealedTopics(Brokers brokers) {
         this.brokers = brokers;
@@ -118,7 +120,7 @@ final class SealedTopics {
     /** Returns the p99 of appends while Walrus compresses, in % of the p99 before that. */
     double p99PercentWhileCompressing() throws Exception {
         List<byte[]> events = events(EVENT_BYTES_EACH);
-        long records = 4 * EVENT_BYTES / EVENT_BYTES_EACH;
+        long records = EVENT_BYTES / EVENT_BYTES_EACH;
         History history =
                 write(
                         Map.of("compression.type", "uncompressed"),
@@ -130,7 +132,7 @@ final class SealedTopics {
         return p99Percent(
                 history,
                 () -> brokers.configure(history.topic(), Map.of("compression.type", "producer")),
-                () -> brokers.storedBytes(history.topic()) < bytes / 3);
+                () -> brokers.storedBytes(history.topic()) < bytes / 4);
     }
 
     private interface Step {
@@ -142,11 +144,13 @@ final class SealedTopics {
         String topic = brokers.createTopic(1, Map.of("compression.type", "uncompressed"));
         brokers.syncDisk();
         try (var producer = producer(Map.of("linger.ms", 0))) {
-            p99Nanos(producer, topic, isDone);
-            double without = p99Nanos(producer, topic, isDone);
-            start.run();
-            double during = p99Nanos(producer, topic, isDone);
-            await("rewrite " + history.topic(), isDone);
+var record = new ProducerRecord<byte[], byte[]>(topic, event(KEYED_BYTES_EACH));
+// The JIT compiler would otherwise raise the baseline, and so lower the result.
+for (; warmUpAppends < WARM_UP_APPENDS; warmUpAppends++) { producer.send(record).get(); }
+long end = System.nanoTime() + LATENCY_RUN.toNanos();
+double without = p99Nanos(producer, record, () -> isDone.call() || System.nanoTime() - end > 0);
+start.run();
+double during = p99Nanos(producer, record, isDone);
             return 100 * during / without;
         } finally {
             brokers.deleteTopic(topic);
@@ -154,22 +158,23 @@ final class SealedTopics {
         }
     }
 
-    /** Appends one record at a time, until the run's time is up or the rewrite has ended. */
-    private double p99Nanos(
-            KafkaProducer<byte[], byte[]> producer, String topic, Callable<Boolean> isDone)
-            throws Exception {
-        var record = new ProducerRecord<byte[], byte[]>(topic, event(KEYED_BYTES_EACH));
-        long[] latencies = new long[(int) (LATENCY_RUN.toNanos() / APPEND_INTERVAL_NANOS)];
-        int count = 0;
-        do {
-            long start = System.nanoTime();
-            producer.send(record).get();
-            latencies[count] = System.nanoTime() - start;
-            LockSupport.parkNanos(APPEND_INTERVAL_NANOS - latencies[count]);
-        } while (++count < latencies.length && (count % 500 != 0 || !isDone.call()));
-        Arrays.sort(latencies, 0, count);
-        return latencies[count * 99 / 100];
-    }
+/** Appends one record at a time, until the condition holds. */
+private double p99Nanos(KafkaProducer<byte[], byte[]> producer, ProducerRecord<byte[], byte[]> record, Callable<Boolean> isDone) throws Exception {
+LongStream.Builder latencies = LongStream.builder();
+long began = System.nanoTime();
+do {
+for (int count = 0; count < APPENDS_PER_CHECK; count++) {
+long start = System.nanoTime();
+producer.send(record).get();
+long latency = System.nanoTime() - start;
+latencies.add(latency);
+LockSupport.parkNanos(APPEND_INTERVAL_NANOS - latency);
+}
+requireInTime(began, "finish the rewrite");
+} while (!isDone.call());
+long[] sorted = latencies.build().sorted().toArray();
+return sorted[sorted.length / 100 * 99];
+}
 
     /** Writes each key, then random ones, and the first key twice at the end. */
     private History writeKeyed(long records, int keys) throws Exception {
