@@ -188,6 +188,8 @@ final class ScriptedRetentionTest {
                 time,
                 3,
                 script -> {
+                    // Below this level, the metadata would refuse the removal anyway.
+                    script.cluster.levels.upgrade(FeatureLevel.SIZES);
                     script.clients.insist(new Command.Replicas(TOPIC, 1));
                     script.append(List.of("replicated"));
                     roll(script);
