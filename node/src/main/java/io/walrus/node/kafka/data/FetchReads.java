@@ -41,13 +41,22 @@ final class FetchReads {
         }
     }
 
-    /**
-     * @param nextOffset completes only if the reply is full, with the start of the one after it
-     */
-    private record Ahead(
-            CompletableFuture<FetchedRecords> records,
-            CompletableFuture<Long> nextOffset,
-            Reservation memory) {}
+    /** A reply that is being prepared. Its futures complete in this order. */
+    private static final class Ahead {
+        /** Where the following reply starts. It completes only if this one is full. */
+        final CompletableFuture<Long> nextOffset = new CompletableFuture<>();
+
+        final CompletableFuture<FetchedRecords> records = new CompletableFuture<>();
+
+        /** The following read starts only now, or its thread could preempt the one that answers. */
+        final CompletableFuture<Void> handedOver = new CompletableFuture<>();
+
+        final Reservation memory;
+
+        Ahead(Reservation memory) {
+            this.memory = memory;
+        }
+    }
 
     private final TopicReads reads;
     private final MemoryBudget budget;
@@ -90,47 +99,45 @@ final class FetchReads {
     /** Starts to read from an offset, unless that would take the memory of the node's groups. */
     void readAhead(Range range, long topicOffset) {
         if (range.partition().compaction().filter(CompactionState::isRunning).isEmpty()) {
-            readAhead(range, topicOffset, 1);
+            readAhead(range, topicOffset, 1, CompletableFuture.completedStage(null));
         }
     }
 
     /**
      * Later replies get a smaller share of the memory, so that other partitions get their first.
      */
-    private void readAhead(Range range, long topicOffset, int depth) {
+    private void readAhead(Range range, long topicOffset, int depth, CompletionStage<Void> turn) {
         var start = new Start(range.partition(), topicOffset);
         long usedBytesMax = budget.limitBytes() / (depth == 1 ? 2 : 8);
         if (!prepared.containsKey(start) && budget.usedBytes() + range.bytesMax() <= usedBytesMax) {
-            prepare(range, start, depth * KEEP_MILLIS);
+            prepare(range, start, depth * KEEP_MILLIS, turn);
         }
         Ahead ahead = prepared.get(start);
         if (ahead != null && depth < REPLIES_AHEAD) {
-            var unused = ahead.nextOffset().thenAccept(next -> readAhead(range, next, depth + 1));
+            var unused =
+                    ahead.nextOffset.thenAccept(
+                            next -> readAhead(range, next, depth + 1, ahead.handedOver));
         }
     }
 
-    private void prepare(Range range, Start start, long keepMillis) {
-        var ahead =
-                new Ahead(
-                        new CompletableFuture<>(),
-                        new CompletableFuture<>(),
-                        budget.newReservation());
-        ahead.memory().add(range.bytesMax());
+    private void prepare(Range range, Start start, long keepMillis, CompletionStage<Void> turn) {
+        var ahead = new Ahead(budget.newReservation());
+        ahead.memory.add(range.bytesMax());
         if (prepared.putIfAbsent(start, ahead) != null) {
-            ahead.memory().close();
+            ahead.memory.close();
             return;
         }
         FetchedRecords records = emptyAt(start.topicOffset());
         records.limit(range.bytesMax(), 0, range.end());
         // After a failure, the fetch itself continues at the entry that failed.
-        CompletableFuture.completedStage(records)
-                .thenCompose(empty -> fill(range, empty))
+        turn.thenCompose(now -> fill(range, records))
                 .whenComplete(
                         (done, failure) -> {
                             if (records.isFull() && records.bytes() > 0) {
-                                ahead.nextOffset().complete(records.nextOffset());
+                                ahead.nextOffset.complete(records.nextOffset());
                             }
-                            ahead.records().complete(records);
+                            ahead.records.complete(records);
+                            ahead.handedOver.complete(null);
                         });
         scheduler.schedule(keepMillis, () -> discard(start));
     }
@@ -165,6 +172,6 @@ final class FetchReads {
     }
 
     private CompletionStage<FetchedRecords> release(Ahead ahead) {
-        return ahead.memory().closeAfter(ahead::records);
+        return ahead.memory.closeAfter(() -> ahead.records);
     }
 }
