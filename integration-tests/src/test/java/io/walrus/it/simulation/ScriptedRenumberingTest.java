@@ -89,7 +89,7 @@ final class ScriptedRenumberingTest {
                     time.runFor(500);
                     assertThat(taken.isComplete()).isFalse();
 
-                    // The next cleaner ends a pass that nobody is running.
+                    // The next cleaner ends the abandoned pass.
                     script.cluster.machines.forEach(Machine::kill);
                     script.cluster.machines.forEach(Machine::start);
                     time.runFor(20_000);
