@@ -127,11 +127,16 @@ final class Arguments {
     }
 
     boolean isForced() {
+        return !either("safe", "force");
+    }
+
+    /** Reads one of two words, and returns whether it is the first. */
+    boolean either(String first, String second) {
         next();
-        if (!words.is("safe") && !words.is("force")) {
-            throw badRequest("how must be safe or force" + came());
+        if (!words.is(first) && !words.is(second)) {
+            throw badRequest("%s must be %s or %s%s".formatted(argument(), first, second, came()));
         }
-        return words.is("force");
+        return words.is(first);
     }
 
     String readRule() {

@@ -61,6 +61,9 @@ public sealed interface Command extends Request {
     /** A command for backups and recovery. See {@link BackupCommand} and {@link LossCommand}. */
     non-sealed interface OfBackups extends Command {}
 
+    /** A command about transactions. See {@link TransactionCommand}. */
+    non-sealed interface OfTransactions extends Command {}
+
     /** A command between nodes. See {@link WatchCommand}. */
     non-sealed interface OfWatches extends Command {}
 

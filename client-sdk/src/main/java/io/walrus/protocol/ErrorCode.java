@@ -43,7 +43,10 @@ public enum ErrorCode {
     FORBIDDEN(false, false),
     /** The node to be removed holds entries that no other node has, and force was not used. */
     ONLY_COPY(false, false),
-    /** The cluster has the maximum number of topics, or a group is at a limit on dead letters. */
+    /**
+     * The cluster has the maximum number of topics, or a limit on dead letters or transactions is
+     * reached.
+     */
     AT_LIMIT(false, false),
     /** No node can serve the request at the moment, for example during a failover. */
     NO_LEADER(true, false),
@@ -65,6 +68,12 @@ public enum ErrorCode {
     OUT_OF_ORDER(false, false),
     /** A Kafka producer has since written with a later epoch. Only other nodes receive this. */
     OLD_EPOCH(false, false),
+    /** Another producer has taken over the transactional id. The transaction is not committed. */
+    FENCED(false, false),
+    /** The transaction is not open, for example after its timeout, and is not committed. */
+    ABORTED(false, false),
+    /** The coordinator does not remember this producer, or how its transaction ended. */
+    FORGOTTEN(false, true),
     /** Stands for a code that this client does not know. A server never sends it. */
     UNRECOGNISED(false, true);
 

@@ -18,8 +18,8 @@ import java.util.List;
  *
  * @param topicId the {@code topic_id} that STATE returned, or 0 to match any topic
  * @param groupId the {@code group_id} that GROUP returned, or 0 to match any group
- * @param request any request about a topic, except REGISTER, STATE and appends other than APPENDP
- *     and APPENDR
+ * @param request any request about a topic, except REGISTER, STATE and appends other than APPENDP,
+ *     APPENDR and TXAPPEND
  */
 public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
         implements Command.Prefixed {
@@ -36,7 +36,8 @@ public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
                 || request instanceof Command.State
                 || (request.verb().group() == Verb.Group.APPEND
                         && !(request instanceof Command.AppendNumbered)
-                        && !(request instanceof RecordCommand.Append))) {
+                        && !(request instanceof RecordCommand.Append)
+                        && !(request instanceof TransactionCommand.AppendRecords))) {
             throw new IllegalArgumentException(request.verb() + " cannot be sent with this prefix");
         }
     }

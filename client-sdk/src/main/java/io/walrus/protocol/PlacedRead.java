@@ -20,6 +20,12 @@ import java.util.List;
 public record PlacedRead(String topic, int segment, long offset, int maxBytes)
         implements Command.OnRecords {
 
+    /** As the group id in a node's {@link PinnedCommand}, this asks for uncommitted records too. */
+    public static final long UNCOMMITTED = 1;
+
+    /** A node gets this as the number of missed entries if nothing more can be read yet. */
+    public static final long AT_END = -1;
+
     public PlacedRead {
         TopicName.check(topic);
         Range.segment(segment);

@@ -489,7 +489,15 @@ public enum Verb {
     COPYGEN(ReplicaVerbs.COPYGEN),
     BLOCKS(ReplicaVerbs.BLOCKS),
     READGEN(ReplicaVerbs.READGEN),
-    WATCH(ReplicaVerbs.WATCH);
+    WATCH(ReplicaVerbs.WATCH),
+    TXINIT(TransactionVerbs.TXINIT),
+    TXAPPEND(TransactionVerbs.TXAPPEND),
+    TXCURSOR(TransactionVerbs.TXCURSOR),
+    TXEND(TransactionVerbs.TXEND),
+    TXSTATE(TransactionVerbs.TXSTATE),
+    TXCALL(TransactionVerbs.TXCALL),
+    TXMARK(TransactionVerbs.TXMARK),
+    TXOPEN(TransactionVerbs.TXOPEN);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -160,6 +160,9 @@ final class Commands {
         if (command instanceof CompactionCommand compaction) {
             return CompactionCommands.apply(state, compaction);
         }
+        if (command instanceof TransactionChange change) {
+            return TransactionChanges.apply(state, change);
+        }
         if (command instanceof UseSegment use) {
             return SegmentCommands.use(state, use);
         }

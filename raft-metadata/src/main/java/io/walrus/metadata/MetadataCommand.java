@@ -68,6 +68,7 @@ public sealed interface MetadataCommand
     /** A change to the state or the replicas of a segment, or its removal. */
     sealed interface OfSegments extends MetadataCommand
             permits RollOver,
+                    TransactionChange,
                     BeginSeal,
                     CompleteSeal,
                     SealReplicated,

@@ -14,7 +14,13 @@ public enum TopicKind {
     GROUP_STATE("group"),
 
     /** The offsets and members of all Kafka consumer groups; see {@link OffsetsTopic}. */
-    KAFKA_OFFSETS("kafka_offsets");
+    KAFKA_OFFSETS("kafka_offsets"),
+
+    /** The transactional ids and their unfinished transactions. */
+    TRANSACTIONS("transactions");
+
+    /** The name of the only topic of the kind {@link #TRANSACTIONS}. Clients cannot create it. */
+    public static final String TRANSACTIONS_TOPIC = "__group.0.transactions";
 
     private final String label;
 
@@ -29,6 +35,9 @@ public enum TopicKind {
         }
         if (TopicName.topicOf(name).equals(OffsetsTopic.NAME)) {
             return KAFKA_OFFSETS;
+        }
+        if (TopicName.topicOf(name).equals(TRANSACTIONS_TOPIC)) {
+            return TRANSACTIONS;
         }
         return GroupTopic.NAME.matcher(name).matches() ? GROUP_STATE : USER;
     }
@@ -62,8 +71,8 @@ public enum TopicKind {
     }
 
     /**
-     * Returns whether a client may delete such a topic. For Kafka's offsets, that is a way out
-     * after a segment is lost. A group's state is deleted with the group.
+     * Returns whether a client may delete such a topic. For Kafka's offsets and for transactions,
+     * that is a way out after a segment is lost. A group's state is deleted with the group.
      */
     public boolean mayBeDeletedByClients() {
         return this != GROUP_STATE;
@@ -78,17 +87,25 @@ public enum TopicKind {
         return switch (this) {
             case USER -> 0;
             case GROUP_STATE -> 2;
-            case KAFKA_OFFSETS -> Long.MAX_VALUE;
+            case KAFKA_OFFSETS, TRANSACTIONS -> Long.MAX_VALUE;
         };
     }
 
     /** Returns the feature level that the name of such a topic requires. */
     int featureLevel() {
-        return this == GROUP_STATE ? FeatureLevel.GROUPS : FeatureLevel.FIRST;
+        return switch (this) {
+            case USER, KAFKA_OFFSETS -> FeatureLevel.FIRST;
+            case GROUP_STATE -> FeatureLevel.GROUPS;
+            case TRANSACTIONS -> FeatureLevel.RECOVERY;
+        };
     }
 
     /** Explains to a client why it may not change an internal topic. */
     public String whyReserved() {
+        if (this == TRANSACTIONS) {
+            return "the topic %s is reserved for the state of transactions; use the 'walrus transaction' commands"
+                    .formatted(TRANSACTIONS_TOPIC);
+        }
         return this == KAFKA_OFFSETS
                 ? "the topic "
                         + OffsetsTopic.NAME

@@ -30,6 +30,7 @@ import java.util.function.Consumer;
  * @param trim the latest trim, if any; readers use {@link #beginning()} and {@link #startOffset()}
  * @param producers the latest producer checkpoint, if any
  * @param compaction how far compaction has come; empty before its first pass
+ * @param transactions the transactions that cross segments; empty before the first transaction
  */
 public record TopicMetadata(
         String name,
@@ -45,7 +46,8 @@ public record TopicMetadata(
         SortedMap<String, String> settings,
         Optional<TrimPoint> trim,
         Optional<ProducerCheckpoint> producers,
-        Optional<CompactionState> compaction) {
+        Optional<CompactionState> compaction,
+        Optional<TransactionCheckpoint> transactions) {
 
     /** The maximum number of removed segments whose entry counts are remembered. */
     static final int REMOVED_MAX = 100;
@@ -58,6 +60,7 @@ public record TopicMetadata(
         Objects.requireNonNull(trim, "trim");
         Objects.requireNonNull(producers, "producers");
         Objects.requireNonNull(compaction, "compaction");
+        Objects.requireNonNull(transactions, "transactions");
         settings = TopicSettings.checked(settings);
         segments = List.copyOf(segments);
         removedCounts = List.copyOf(removedCounts);
@@ -70,7 +73,7 @@ public record TopicMetadata(
         }
     }
 
-    /** Creates a topic that was never compacted. */
+    /** Creates a topic that was never compacted, and has had no transactions. */
     public TopicMetadata(
             String name,
             long id,
@@ -99,6 +102,7 @@ public record TopicMetadata(
                 settings,
                 trim,
                 producers,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -200,6 +204,11 @@ public record TopicMetadata(
         return edited(draft -> draft.compaction = Optional.of(next));
     }
 
+    /** Returns this topic with another checkpoint of its transactions. */
+    public TopicMetadata withTransactions(TransactionCheckpoint next) {
+        return edited(draft -> draft.transactions = Optional.of(next));
+    }
+
     /** Replaces the segments with ones that have other parts, and keeps the start offset. */
     TopicMetadata withCompactedSegments(List<SegmentMetadata> next) {
         TopicMetadata changed = withSegments(next);
@@ -261,6 +270,11 @@ public record TopicMetadata(
     /** Returns whether compaction is enabled, or has run before. */
     public boolean mayBeCompacted() {
         return compaction.isPresent() || TopicSettings.isCompactionEnabled(settings);
+    }
+
+    /** Returns whether a segment and all before it certainly have no open transaction. */
+    public boolean isStable(int number) {
+        return transactions.isEmpty() || number < transactions.get().firstUnstableSegment();
     }
 
     /** Returns the oldest retained segment. */
@@ -520,6 +534,7 @@ public record TopicMetadata(
         Optional<TrimPoint> trim = TopicMetadata.this.trim;
         Optional<ProducerCheckpoint> producers = TopicMetadata.this.producers;
         Optional<CompactionState> compaction = TopicMetadata.this.compaction;
+        Optional<TransactionCheckpoint> transactions = TopicMetadata.this.transactions;
 
         TopicMetadata build() {
             return new TopicMetadata(
@@ -536,7 +551,8 @@ public record TopicMetadata(
                     settings,
                     trim,
                     producers,
-                    compaction);
+                    compaction,
+                    transactions);
         }
     }
 }

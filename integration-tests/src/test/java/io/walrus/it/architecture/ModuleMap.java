@@ -88,7 +88,8 @@ final class ModuleMap {
             node.retention          : metadata metadata.lease node.peer node.segment node.storage node.task protocol
             node.compaction         : metadata metadata.lease node.read node.replica node.retention node.segment node.storage node.task protocol
             node.topic              : metadata node.replica node.segment node.storage node.task node.upgrade protocol
-            node.append             : metadata metadata.lease node.peer node.read node.segment node.storage node.task node.upgrade node.wait protocol
+            node.participant        : metadata node.segment node.storage node.task protocol
+            node.append             : metadata metadata.lease node.participant node.peer node.read node.segment node.storage node.task node.upgrade node.wait protocol
             node.cursor             : metadata node.read node.replica node.segment node.storage node.task node.upgrade protocol
             node.backup             : metadata metadata.lease node.cursor node.peer node.read node.replica node.segment node.storage node.task node.upgrade protocol
             node.coordinator        : metadata metadata.lease node.append node.read node.segment node.storage node.task protocol
@@ -96,9 +97,10 @@ final class ModuleMap {
             node.group              : client metadata node.append node.coordinator node.read node.segment node.storage node.task protocol
             node.plane              : client metadata node.append node.commit node.group node.read node.segment node.storage node.task node.topic protocol
             node.routing            : client metadata metadata.lease node.append node.commit node.group node.peer node.plane node.read node.segment node.storage node.task node.topic node.wait protocol
-            node.maintenance        : metadata node.append node.compaction node.coordinator node.cursor node.group node.peer node.plane node.replica node.retention node.routing node.segment node.storage node.task node.wait
-            node.verb               : client metadata metadata.lease node.backup node.commit node.cursor node.group node.maintenance node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.upgrade node.wait protocol
-            node.wiring.data        : metadata metadata.lease node.append node.backup node.commit node.compaction node.coordinator node.cursor node.group node.maintenance node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.verb node.wait protocol
+            node.transaction        : metadata node.coordinator node.participant node.plane node.routing node.segment node.storage node.task node.topic protocol
+            node.maintenance        : metadata node.append node.compaction node.coordinator node.cursor node.group node.participant node.peer node.plane node.replica node.retention node.routing node.segment node.storage node.task node.wait
+            node.verb               : client metadata metadata.lease node.append node.backup node.commit node.cursor node.group node.maintenance node.participant node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.transaction node.upgrade node.wait protocol
+            node.wiring.data        : metadata metadata.lease node.append node.backup node.commit node.compaction node.coordinator node.cursor node.group node.maintenance node.participant node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.transaction node.verb node.wait protocol
             node.membership         : metadata metadata.lease metadata.raft node.segment node.upgrade node.verb node.wiring.data protocol
             node.observe            : client metadata metadata.raft node.commit node.compaction node.coordinator node.group node.peer node.plane node.read node.retention node.segment node.storage node.task node.wiring.data protocol text wal
             node.doctor             : node.observe node.storage text wal

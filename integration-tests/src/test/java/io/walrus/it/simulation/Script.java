@@ -3,16 +3,20 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /** A simulated cluster with one topic, for tests that choose each step. */
@@ -85,6 +89,19 @@ final class Script {
                 .stream()
                 .map(cluster::machine)
                 .toList();
+    }
+
+    TopicMetadata topic() {
+        return cluster.consensus.state().topic(TOPIC).orElseThrow();
+    }
+
+    /** Upgrades the cluster, and has the topic compacted within a second of each append. */
+    void compact() {
+        cluster.levels.upgrade(FeatureLevel.RECOVERY);
+        clients.insist(
+                new ConfigCommand(
+                        TOPIC,
+                        Map.of("cleanup.policy", "compact", "max.compaction.lag.ms", "1000")));
     }
 
     SegmentMetadata segment(int number) {

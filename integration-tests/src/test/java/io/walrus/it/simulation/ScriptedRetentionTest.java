@@ -7,6 +7,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.read.FirstAppendTime;
+import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
@@ -114,7 +115,7 @@ final class ScriptedRetentionTest {
                     roll(script);
 
                     for (Node node : script.cluster.serving()) {
-                        var dated = new FirstAppendTime();
+                        var dated = new FirstAppendTime(RecordSink.Isolation.COMMITTED);
                         var unused =
                                 node.store()
                                         .reads()

@@ -4,6 +4,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.Optional;
@@ -70,6 +71,15 @@ public final class AccessGate {
             return Optional.empty();
         }
         Optional<Grants> grants = now.ofHash(hash);
+        if (grants.isPresent()
+                && command instanceof TransactionCommand.WithId withId
+                && !grants.get().mayUseTransactionalId(withId.id())) {
+            return Optional.of(
+                    new Reply.Err(
+                            ErrorCode.FORBIDDEN,
+                            "the token '%s' is not allowed to use the transactional id '%s'; add the id to its 'transactions' in the node's tokens file"
+                                    .formatted(grants.get().name(), withId.id())));
+        }
         return grants.isEmpty()
                 ? Optional.of(wantsToken())
                 : may(grants.get(), command)
@@ -80,6 +90,11 @@ public final class AccessGate {
     /** Whether the connection has a right on a topic. On a node without tokens, it has all. */
     public boolean may(Right right, String topic) {
         return isGranted(grants -> grants.may(right, topic));
+    }
+
+    /** Whether the connection may use a transactional id, and thereby fence its holder. */
+    public boolean mayUseTransactionalId(String id) {
+        return isGranted(grants -> grants.mayUseTransactionalId(id));
     }
 
     /** Whether the connection has the read right on any pattern. */

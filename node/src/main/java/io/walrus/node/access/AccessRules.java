@@ -34,7 +34,8 @@ import java.util.function.Supplier;
 public final class AccessRules {
 
     private static final ObjectMapper JSON = new ObjectMapper(JsonText.factory());
-    private static final Set<String> KEYS = Set.of("name", "sha256", "read", "write", "admin");
+    private static final Set<String> KEYS =
+            Set.of("name", "sha256", "read", "write", "admin", "transactions");
     private static final AccessRules OPEN =
             new AccessRules(false, Map.of(), new TreeMap<>(), List.of(), () -> "");
 

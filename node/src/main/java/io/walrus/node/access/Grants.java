@@ -1,5 +1,6 @@
 package io.walrus.node.access;
 
+import io.walrus.protocol.TransactionalProducer;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,13 @@ record Grants(String name, Map<Right, List<String>> patterns) {
                 .anyMatch(pattern -> matches(pattern, topic));
     }
 
+    boolean mayUseTransactionalId(String id) {
+        return TransactionalProducer.isAnonymous(id)
+                || mayMoveNodes()
+                || patterns.getOrDefault(Right.TRANSACTIONS, List.of()).stream()
+                        .anyMatch(pattern -> matches(pattern, id));
+    }
+
     /** Not for one topic, for the node itself. */
     boolean mayMoveNodes() {
         return patterns.getOrDefault(Right.ADMIN, List.of()).contains(EVERY_TOPIC);
@@ -40,7 +48,7 @@ record Grants(String name, Map<Right, List<String>> patterns) {
     Set<Right> rightsOn(String topic) {
         var rights = EnumSet.noneOf(Right.class);
         for (Right right : Right.values()) {
-            if (may(right, topic)) {
+            if (right != Right.TRANSACTIONS && may(right, topic)) {
                 rights.add(right);
             }
         }

@@ -7,7 +7,9 @@ public enum Right {
     /** Appends entries. */
     WRITE,
     /** Creates, rolls over and deletes topics; on all topics ({@code *}) also moves nodes. */
-    ADMIN;
+    ADMIN,
+    /** Uses transactional ids, and fences their holders. Its patterns match ids, not topics. */
+    TRANSACTIONS;
 
     /** As it stands in a tokens file. */
     String word() {

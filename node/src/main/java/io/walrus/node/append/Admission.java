@@ -1,7 +1,9 @@
 package io.walrus.node.append;
 
+import io.walrus.node.storage.InTransaction;
 import io.walrus.node.storage.ProducerHistory;
 import io.walrus.protocol.ErrorCode;
+import java.util.Optional;
 
 /** Whether an append that has a leader may be sent to it now. */
 sealed interface Admission {
@@ -16,8 +18,14 @@ sealed interface Admission {
      * The append may be sent.
      *
      * @param earlier what this node's writer must know about the topic's earlier segments
+     * @param enlisted the transaction of the records, if they have one and this node writes them
      */
-    record Granted(ProducerHistory earlier) implements Admission {}
+    record Granted(ProducerHistory earlier, Optional<InTransaction.Enlisted> enlisted)
+            implements Admission {
+        Granted(ProducerHistory earlier) {
+            this(earlier, Optional.empty());
+        }
+    }
 
     /**
      * The append waits in its queue, and so do all later ones.

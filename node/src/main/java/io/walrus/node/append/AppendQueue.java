@@ -279,10 +279,13 @@ final class AppendQueue {
         inFlight++;
         if (now instanceof Route.Local here) {
             local.add(append);
+            var granted = (Admission.Granted) admission;
             return routing.appendLocally(
                     here.segment(),
-                    append.request(),
-                    ((Admission.Granted) admission).earlier(),
+                    granted.enlisted().isEmpty()
+                            ? append.request()
+                            : append.request().in(granted.enlisted().get()),
+                    granted.earlier(),
                     pipeline,
                     outcome -> {
                         if (endLocal(append)) {

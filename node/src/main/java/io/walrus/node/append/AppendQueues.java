@@ -7,44 +7,43 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * The queues of all topics that were written through this node, until the topic is deleted.
+ * The queues of the appends through this node, by their topic or a narrower key.
  *
- * <p>Any thread. A queue is removed only when it is empty and closed, so that a topic never has
- * two.
+ * <p>Any thread. A queue is removed only when it is empty and closed, so that a key never has two.
  */
-final class AppendQueues {
+final class AppendQueues<K> {
 
-    private final Function<String, AppendQueue> newQueue;
-    private final Map<String, AppendQueue> byTopic = new ConcurrentHashMap<>();
+    private final Function<K, AppendQueue> newQueue;
+    private final Map<K, AppendQueue> byKey = new ConcurrentHashMap<>();
 
-    AppendQueues(Function<String, AppendQueue> newQueue) {
+    AppendQueues(Function<K, AppendQueue> newQueue) {
         this.newQueue = newQueue;
     }
 
-    void submit(String topic, AppendRequest request, long deadlineNanos, AppendListener listener) {
-        AppendQueue queue = byTopic.computeIfAbsent(topic, newQueue);
+    void submit(K key, AppendRequest request, long deadlineNanos, AppendListener listener) {
+        AppendQueue queue = byKey.computeIfAbsent(key, newQueue);
         while (!queue.submit(request, deadlineNanos, listener)) {
-            byTopic.remove(topic, queue);
-            queue = byTopic.computeIfAbsent(topic, newQueue);
+            byKey.remove(key, queue);
+            queue = byKey.computeIfAbsent(key, newQueue);
         }
     }
 
     void abandonLate(String why) {
-        byTopic.values().forEach(queue -> queue.abandonLate(why));
+        byKey.values().forEach(queue -> queue.abandonLate(why));
     }
 
-    Set<String> topics() {
-        return byTopic.keySet();
+    Set<K> keys() {
+        return byKey.keySet();
     }
 
-    /** Removes the queue of a deleted topic; returns false if it is still in use. */
-    boolean forget(String topic) {
-        AppendQueue queue = byTopic.get(topic);
+    /** Removes a queue; returns false if it is still in use. */
+    boolean forget(K key) {
+        AppendQueue queue = byKey.get(key);
         if (queue != null && !queue.close()) {
             return false;
         }
         if (queue != null) {
-            byTopic.remove(topic, queue);
+            byKey.remove(key, queue);
         }
         return true;
     }

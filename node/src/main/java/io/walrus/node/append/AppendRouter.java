@@ -8,14 +8,18 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.participant.Participants;
 import io.walrus.node.peer.ForwardedAppend;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.read.SegmentReader;
 import io.walrus.node.storage.AppendOutcome;
 import io.walrus.node.storage.AppendPipeline;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.InTransaction;
 import io.walrus.node.storage.ProducerHistory;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.SegmentStore;
@@ -26,12 +30,15 @@ import io.walrus.node.task.Ticker;
 import io.walrus.node.upgrade.Upgrades;
 import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.TransactionCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -44,6 +51,17 @@ import java.util.function.LongSupplier;
  */
 public final class AppendRouter {
 
+    /** A marker waits this long for its segment's writer, and is then sent again. */
+    private static final long MARKER_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * Each transactional producer has its own queues, so that its wait for the coordinator delays
+     * neither other appends nor the markers that the coordinator is waiting for.
+     *
+     * @param producerId -1 for the markers
+     */
+    private record Sender(String topic, long producerId, boolean isForwarded) {}
+
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -52,10 +70,12 @@ public final class AppendRouter {
     private final LongSupplier clockNanos;
     private final Upgrades.Demand recordsLevel;
     private final ProducerHandovers handovers;
-    private final AppendQueues fromClients;
-    private final AppendQueues fromNodes;
-    private final AppendQueues forOneSegment;
-    private final List<AppendQueues> all;
+    private final AppendQueues<String> fromClients;
+    private final AppendQueues<String> fromNodes;
+    private final AppendQueues<String> forOneSegment;
+    private final List<AppendQueues<String>> all;
+    private final AppendQueues<Sender> transactional;
+    private final PartitionTransactions transactions;
     private final Ticker ticker = new Ticker(this::tick);
     private final Ticker hangTicker = new Ticker(this::abandonIfDiskHangs);
 
@@ -68,6 +88,8 @@ public final class AppendRouter {
             SegmentStore store,
             PeerLinks peers,
             Waiters waiters,
+            SegmentReader reads,
+            Participants participants,
             LongSupplier clockNanos) {
         this.waiters = waiters;
         this.self = self;
@@ -95,10 +117,25 @@ public final class AppendRouter {
                         });
         Function<String, AppendQueue> newQueue =
                 topic -> new AppendQueue(topic, new TopicRouting(topic), waiters, clockNanos);
-        this.fromClients = new AppendQueues(newQueue);
-        this.fromNodes = new AppendQueues(newQueue);
-        this.forOneSegment = new AppendQueues(newQueue);
+        this.fromClients = new AppendQueues<>(newQueue);
+        this.fromNodes = new AppendQueues<>(newQueue);
+        this.forOneSegment = new AppendQueues<>(newQueue);
         this.all = List.of(fromNodes, fromClients, forOneSegment);
+        this.transactional = new AppendQueues<>(sender -> newQueue.apply(sender.topic()));
+        this.transactions =
+                new PartitionTransactions(
+                        self,
+                        metadata,
+                        store,
+                        reads,
+                        participants,
+                        (topic, marker, listener) ->
+                                submit(
+                                        topic,
+                                        marker,
+                                        clockNanos.getAsLong() + MARKER_PATIENCE_NANOS,
+                                        listener));
+        participants.register(TopicKind.USER, transactions);
         store.disk().onChange(hangTicker::request);
     }
 
@@ -108,10 +145,27 @@ public final class AppendRouter {
      */
     public void submit(
             String topic, AppendRequest request, long deadlineNanos, AppendListener listener) {
-        queuesFor(request).submit(topic, request, deadlineNanos, listener);
+        if (request.transaction() == null) {
+            queuesFor(request).submit(topic, request, deadlineNanos, listener);
+            return;
+        }
+        long producerId =
+                request.transaction() instanceof InTransaction.Sent sent
+                        ? sent.producer().producerId()
+                        : -1;
+        transactional.submit(
+                new Sender(topic, producerId, request.isForwarded()),
+                request,
+                deadlineNanos,
+                listener);
+        ticker.request();
     }
 
-    private AppendQueues queuesFor(AppendRequest request) {
+    public PartitionTransactions transactions() {
+        return transactions;
+    }
+
+    private AppendQueues<String> queuesFor(AppendRequest request) {
         if (request.isForwarded()) {
             return fromNodes;
         }
@@ -167,6 +221,7 @@ public final class AppendRouter {
                     "the disk of node %d does not respond, so the entries may or may not be stored"
                             .formatted(self.nodeId());
             all.forEach(queues -> queues.abandonLate(why));
+            transactional.abandonLate(why);
         }
         return hangs;
     }
@@ -175,19 +230,20 @@ public final class AppendRouter {
         waiters.signal(Waiters.Event.LEADER, topic);
     }
 
-    /** Forgets the queues of deleted topics. */
+    /** Hands over transactions, and forgets the queues of deleted topics. */
     public void onChange(ViewChange change) {
+        transactions.onChange(change);
         if (change.topics().isPresent()) {
             change.topics().get().forEach(this::forgetIfOver);
         } else {
-            all.forEach(queues -> queues.topics().forEach(this::forgetIfOver));
+            all.forEach(queues -> queues.keys().forEach(this::forgetIfOver));
         }
     }
 
     private void forgetIfOver(String topic) {
         handovers.forgetIfClosed(topic);
         if (metadata.view().topic(topic).isEmpty()) {
-            for (AppendQueues queues : all) {
+            for (AppendQueues<String> queues : all) {
                 if (!queues.forget(topic)) {
                     deleted.add(topic);
                     ticker.request();
@@ -214,7 +270,8 @@ public final class AppendRouter {
     private boolean tick() {
         boolean isPending = handovers.retryUnread();
         PendingSets.takeAll(deleted).forEach(this::forgetIfOver);
-        return isPending;
+        transactional.keys().forEach(transactional::forget);
+        return isPending || !transactional.keys().isEmpty();
     }
 
     /** The route of one topic, by the metadata that this node sees now. */
@@ -222,8 +279,11 @@ public final class AppendRouter {
         private final String topic;
         private final OffsetsGate offsets = new OffsetsGate(clockNanos);
 
+        private final EnlistmentGate enlistment;
+
         TopicRouting(String topic) {
             this.topic = topic;
+            this.enlistment = new EnlistmentGate(transactions, () -> flush(topic));
         }
 
         @Override
@@ -271,8 +331,15 @@ public final class AppendRouter {
             return admission instanceof Admission.Granted
                             && !request.first().isNone()
                             && route instanceof Route.Local local
-                    ? handovers.admit(local.segment(), request)
+                    ? admitNumbered(local.segment(), request)
                     : admission;
+        }
+
+        private Admission admitNumbered(StoredSegment segment, AppendRequest request) {
+            Admission numbering = handovers.admit(segment, request);
+            return request.transaction() instanceof InTransaction.Sent sent
+                    ? enlistment.admit(segment, sent, numbering)
+                    : numbering;
         }
 
         @Override
@@ -301,6 +368,24 @@ public final class AppendRouter {
         private Future<ForwardedAppend> send(
                 NodeMetadata node, StoredSegment segment, AppendRequest request) {
             ProducerSequence first = request.first();
+            if (request.transaction() instanceof InTransaction.Sent sent) {
+                return peers.forward(
+                        node,
+                        topic,
+                        request.payloads(),
+                        true,
+                        (ahead, records) ->
+                                new PinnedCommand(
+                                        segment.topic().id(),
+                                        first.origin().ordinal(),
+                                        new TransactionCommand.AppendRecords(
+                                                topic,
+                                                segment.number(),
+                                                sent.producer(),
+                                                sent.joins(),
+                                                (int) first.sequence(),
+                                                records)));
+            }
             if (request.isRecords()) {
                 return peers.appendRecords(
                         node,

@@ -122,4 +122,9 @@ final class DumpedRange implements RecordSink {
             bytes += Integer.BYTES + Long.BYTES;
         }
     }
+
+    @Override
+    public Isolation isolation() {
+        return Isolation.STORED;
+    }
 }

@@ -179,7 +179,8 @@ final class PartitionSnapshot {
                                                 producers.getInteger("segment"),
                                                 producers.getString("base64"))),
                 Optional.ofNullable(json.getJsonObject("compaction"))
-                        .map(passes -> compactionIn(passes, nowMillis)));
+                        .map(passes -> compactionIn(passes, nowMillis)),
+                Optional.empty());
     }
 
     private static CompactionState compactionIn(JsonObject json, long nowMillis) {

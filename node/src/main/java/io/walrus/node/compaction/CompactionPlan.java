@@ -141,6 +141,7 @@ record CompactionPlan(
     /** The metadata makes sure that a given-up segment cannot return with deleted keys. */
     private static boolean isAvailable(Facts facts, SegmentMetadata segment) {
         return segment.endOffset().isPresent()
+                && facts.topic().isStable(segment.number())
                 && (segment.isGivenUp()
                         || segment.records() == 0
                         || (facts.isReadable().test(segment)

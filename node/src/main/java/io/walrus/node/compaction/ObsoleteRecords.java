@@ -183,6 +183,7 @@ final class ObsoleteRecords {
             // Keys are left over if retention has removed the previous segment during its scan.
             count = 0;
             span = spanOf(segment);
+            span.isScanned = !segment.isGivenUp();
             baseOffset = segment.baseOffset().orElseThrow();
             isDirty = plan.facts().isDirty(segment);
             return this;
@@ -190,7 +191,7 @@ final class ObsoleteRecords {
 
         @Override
         public void add(long index, long offset, long appendedMillis, ByteBuffer stored) {
-            span.isScanned = true;
+
             int flags = SegmentScanner.flagsOf(offset, stored);
             boolean isTombstone = SegmentScanner.isTombstone(flags);
             span.hasTombstones |= isTombstone;

@@ -1,6 +1,7 @@
 package io.walrus.node.compaction;
 
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.replica.Throttle;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.EntryHeader;
@@ -161,10 +162,18 @@ final class SegmentScanner {
         private long stepBytes;
         private int stepBytesMax;
 
+        /** Whether reads skip markers and aborted records, which thereby become obsolete. */
+        private final boolean isFiltered;
+
         Scan(SegmentMetadata known, Batch batch) {
             this.known = known;
             this.segment = new StoredSegment(topic, known.number(), known.generation());
             this.batch = batch;
+            this.isFiltered =
+                    known.generation() == 0
+                            && topic.knownIn(node.metadata().view())
+                                    .flatMap(TopicMetadata::transactions)
+                                    .isPresent();
         }
 
         CompletionStage<Boolean> step() {
@@ -193,6 +202,7 @@ final class SegmentScanner {
         }
 
         private boolean advance(ReadResult result) {
+            index = isFiltered ? result.next().offset() : index;
             boolean isEnd = result.stop() != ReadResult.Stop.LIMIT;
             if (isEnd ? index != known.records() : index > known.records()) {
                 throw Reason.STALE_VIEW.refusal(
@@ -209,6 +219,7 @@ final class SegmentScanner {
                 return false;
             }
             stepBytes += stored.remaining();
+            index = isFiltered ? entryOffset : index;
             batch.add(index++, entryOffset, appendedMillis, stored);
             giveWay();
             return true;

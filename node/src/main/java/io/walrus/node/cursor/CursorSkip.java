@@ -14,6 +14,7 @@ import io.walrus.node.read.FirstAppendTime;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicReads;
 import io.walrus.node.storage.ReadResult.Stop;
+import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
@@ -122,7 +123,7 @@ public final class CursorSkip {
     private CompletionStage<Boolean> hasOnlyHoles(
             TopicMetadata topic, SegmentMetadata known, long from) {
         StoredSegment segment = StoredSegment.of(topic, known.number());
-        return reads.read(segment, from, false, new FirstAppendTime())
+        return reads.read(segment, from, false, new FirstAppendTime(RecordSink.Isolation.COMMITTED))
                 .thenApply(rest -> rest.count() == 0 && rest.stop() == Stop.END_OF_SEGMENT)
                 .exceptionally(unreadable -> false);
     }

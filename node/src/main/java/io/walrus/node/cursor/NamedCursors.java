@@ -1,5 +1,6 @@
 package io.walrus.node.cursor;
 
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand;
@@ -9,6 +10,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -78,6 +80,34 @@ public final class NamedCursors {
         var to = new CursorPosition(commit.segment(), commit.offset());
         var move = new MetadataCommand.CommitCursor(topic.name(), topic.id(), commit.name(), to);
         move(topic, commit.name(), to, move, "COMMIT", answer);
+    }
+
+    /** Checks the place for a later commit, and creates the cursor at the start if it is new. */
+    public Future<Void> prepareCommit(TopicMetadata topic, String name, CursorPosition to) {
+        return Future.fromCompletionStage(
+                        bounds.strictRefusal(
+                                StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic), to))
+                .compose(
+                        refusal ->
+                                refusal.isPresent()
+                                        ? Refusals.failed(refusal.get())
+                                        : createIfNew(topic, name));
+    }
+
+    private Future<Void> createIfNew(TopicMetadata topic, String name) {
+        if (topic.namedCursors().containsKey(name)) {
+            return Future.succeededFuture();
+        }
+        return Future.fromCompletionStage(
+                        metadata.propose(
+                                new MetadataCommand.CommitCursor(
+                                        topic.name(), topic.id(), name, topic.beginning())))
+                .compose(
+                        outcome ->
+                                moved(topic, name, outcome, "TXCURSOR") instanceof Reply.Err err
+                                                && err.code() != ErrorCode.CURSOR_BACK
+                                        ? Refusals.failed(err)
+                                        : Future.succeededFuture());
     }
 
     /** Moves a cursor from a given position to another one, back as well. */

@@ -8,6 +8,7 @@ import io.walrus.node.compaction.Cleaner;
 import io.walrus.node.coordinator.CoordinatorRuntime;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
+import io.walrus.node.participant.Participants;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.Rebalancer;
 import io.walrus.node.replica.ReplicaMonitor;
@@ -69,7 +70,8 @@ public final class Maintenance {
             Waiters waiters,
             SharedCursors cursors,
             Groups groups,
-            CoordinatorRuntime coordinators) {}
+            CoordinatorRuntime coordinators,
+            Participants participants) {}
 
     private static final long SLOW_TICK_MILLIS = 500;
 
@@ -134,6 +136,7 @@ public final class Maintenance {
         slowTicks.add(segments.cleaner().ticker());
         slowTicks.add(segments.drain().ticker());
         slowTicks.add(requests.appends().hangTicker());
+        slowTicks.add(requests.appends().transactions().ticker());
         slowTicks.add(stalls.ticker());
         slowTicks.add(copies.cursors().ticker());
         slowTicks.add(copies.packer().ticker());
@@ -268,6 +271,7 @@ public final class Maintenance {
         ticks.forEach(Ticker::stop);
         slowTicks.forEach(Ticker::stop);
         requests.coordinators().stop();
+        requests.participants().stop();
         monitors.forEach(Ticker::stop);
         segments.cleaner().stop();
         copies.rebalancer().stop();

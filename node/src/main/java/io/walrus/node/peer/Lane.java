@@ -30,7 +30,11 @@ public enum Lane {
     INHERITED_GROUP,
 
     /** The leader asks every group of its partition. */
-    RETENTION;
+    RETENTION,
+    /** A participant may have to load its state before it stores a marker. */
+    MARKER,
+    /** A transaction's coordinator waits for the markers of the producer's previous transaction. */
+    TRANSACTION;
 
     /** Returns the lane of a request, unless it is for a restarted or an inherited group. */
     public static Lane of(Command request) {
@@ -38,7 +42,9 @@ public enum Lane {
         return switch (command.verb()) {
             case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
             case OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD -> DIRECT;
-            case READGEN, DUMPX, LOADX, PAUSE -> DIRECT;
+            case READGEN, DUMPX, LOADX, PAUSE, TXOPEN -> DIRECT;
+            case TXMARK -> MARKER;
+            case TXCALL -> TRANSACTION;
             case WAIT -> ((Command.Wait) command).isAtSharedCursor() ? PARTITION : DIRECT;
             case EXCESS -> RETENTION;
             default -> command instanceof GroupCommand ? GROUP : PARTITION;

@@ -283,12 +283,12 @@ public final class PeerLinks {
      * Makes the request for entries that have {@code ahead} others in front of them in their
      * append.
      */
-    private interface Wording {
+    public interface Wording {
         Command.OnTopic of(int ahead, List<Buffer> entries);
     }
 
     /** An atomic append is one request; otherwise each entry has its own. */
-    private Future<ForwardedAppend> forward(
+    public Future<ForwardedAppend> forward(
             NodeMetadata node,
             String topic,
             List<ByteBuffer> payloads,

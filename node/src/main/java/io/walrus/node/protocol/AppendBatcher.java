@@ -6,7 +6,9 @@ import io.walrus.node.append.AppendResult;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.InTransaction;
 import io.walrus.node.storage.Payloads;
+import io.walrus.node.storage.ProducerEpoch;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.verb.ClientRequests;
 import io.walrus.protocol.Command;
@@ -19,6 +21,8 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.TransactionCommand;
+import io.walrus.protocol.TransactionalProducer;
 import io.walrus.protocol.Verb;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -123,6 +127,13 @@ final class AppendBatcher {
             } else if (request instanceof Command command
                     && command.unpinned() instanceof RecordCommand.Append records) {
                 addRecords(
+                        records,
+                        command instanceof PinnedCommand pinned ? pinned.topicId() : 0,
+                        originOf(command),
+                        i);
+            } else if (request instanceof Command command
+                    && command.unpinned() instanceof TransactionCommand.AppendRecords records) {
+                sendInTransaction(
                         records,
                         command instanceof PinnedCommand pinned ? pinned.topicId() : 0,
                         originOf(command),
@@ -273,6 +284,33 @@ final class AppendBatcher {
             openRecords.put(partition, batch);
         }
         add(batch, append.entries().get(0), index);
+    }
+
+    /** All transactional producers number their records as Kafka's do. */
+    private void sendInTransaction(
+            TransactionCommand.AppendRecords append,
+            long topicId,
+            ProducerSequence.Origin origin,
+            int index) {
+        sendAll();
+        TransactionalProducer producer = append.producer();
+        ProducerSequence first =
+                new ProducerEpoch(producer.producerId(), (short) producer.epoch())
+                        .at(append.sequence());
+        var request =
+                new AppendRequest(
+                        stored(append.entries(), false),
+                        true,
+                        isPeer,
+                        append.segment(),
+                        isPeer ? first.from(origin) : first,
+                        topicId,
+                        true);
+        sendWhole(
+                append.topic(),
+                Verb.TXAPPEND,
+                request.in(new InTransaction.Sent(producer, append.joins())),
+                index);
     }
 
     private void sendWhole(String topic, Verb verb, AppendRequest request, int index) {

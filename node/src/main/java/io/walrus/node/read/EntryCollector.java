@@ -29,6 +29,7 @@ public final class EntryCollector implements RecordSink {
     private final List<Buffer> entries = new ArrayList<>();
     private long[] offsets;
     private long bytes;
+    private Isolation isolation = Isolation.COMMITTED;
     private long baseOffset = StoredRecord.NO_OFFSET;
 
     /** The view that gives the entries their places; without one, they keep the stored offsets. */
@@ -74,6 +75,17 @@ public final class EntryCollector implements RecordSink {
     public EntryCollector placedIn(TopicMetadata view) {
         topic = view;
         return this;
+    }
+
+    /** Includes the records of open and aborted transactions, for another node's Kafka client. */
+    public EntryCollector uncommitted() {
+        isolation = Isolation.UNCOMMITTED;
+        return this;
+    }
+
+    @Override
+    public Isolation isolation() {
+        return isolation;
     }
 
     @Override

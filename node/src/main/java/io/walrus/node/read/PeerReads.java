@@ -80,7 +80,14 @@ final class PeerReads {
     }
 
     private Future<ReadResult> ask(Read read, EntryForm form) {
-        var pinned = new PinnedCommand(read.segment().topic().id(), 0, request(read, form));
+        boolean wantsAll =
+                form == EntryForm.PLACED
+                        && read.sink().isolation() != RecordSink.Isolation.COMMITTED;
+        var pinned =
+                new PinnedCommand(
+                        read.segment().topic().id(),
+                        wantsAll ? PlacedRead.UNCOMMITTED : 0,
+                        request(read, form));
         return peers.askBriefly(read.node(), pinned)
                 .compose(
                         reply -> {
@@ -131,6 +138,11 @@ final class PeerReads {
                         ? found
                         : new Reply.Batch(number, read.offset(), List.of());
         long end = read.known().count().orElse(Long.MAX_VALUE);
+        if (form == EntryForm.PLACED
+                && batch.entries().size() == 1
+                && PlacedRead.missedIn(batch) == PlacedRead.AT_END) {
+            return result(read, batch.nextOffset(), Stop.END_OF_TOPIC, 0);
+        }
         if (batch.nextSegment() == number && batch.nextOffset() > read.offset()) {
             return offer(read, form, batch, end);
         }

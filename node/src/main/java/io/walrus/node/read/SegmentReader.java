@@ -208,8 +208,21 @@ public final class SegmentReader {
                                 .filter(TopicMetadata::mayBeCompacted)
                                 .isPresent();
         Runnable requireHeld = () -> requireCurrent(segment, known, needsLease);
-        return here(segment, known, () -> store.reads().read(segment, offset, sink, requireHeld))
-                .thenApply(result -> confirmed(segment, known, result));
+        Supplier<CompletionStage<ReadResult>> read =
+                () -> store.reads().read(segment, offset, sink, requireHeld);
+        CompletionStage<ReadResult> found = here(segment, known, read);
+        if (known.state() == SegmentState.SEALED) {
+            found = found.thenCompose(result -> againIfHeldBack(result, read));
+        }
+        return found.thenApply(result -> confirmed(segment, known, result));
+    }
+
+    /** A sealed segment's transaction ends in the metadata, where this node may be behind. */
+    private CompletionStage<ReadResult> againIfHeldBack(
+            ReadResult result, Supplier<CompletionStage<ReadResult>> read) {
+        return result.stop() == Stop.END_OF_TOPIC && result.count() == 0
+                ? Refusals.caughtUp(metadata).toCompletionStage().thenCompose(current -> read.get())
+                : CompletableFuture.completedFuture(result);
     }
 
     /** The end of this node's copy is not always the end of the segment, or of the topic. */
@@ -219,6 +232,9 @@ public final class SegmentReader {
         }
         if (result.count() == 0) {
             requireCurrent(segment, known, true);
+        }
+        if (result.stop() == Stop.END_OF_TOPIC) {
+            return result.count() == 0 ? result : result.stoppedAt(Stop.LIMIT);
         }
         if (known.state() == SegmentState.SEALED) {
             // A damaged copy may be too short. The next read finds that out, and asks another node.
@@ -336,7 +352,7 @@ public final class SegmentReader {
         if (segment.isEmpty()) {
             return CompletableFuture.failedFuture(ReadErrors.notNow(id));
         }
-        var first = new FirstAppendTime();
+        var first = new FirstAppendTime(RecordSink.Isolation.UNCOMMITTED);
         return read(segment.get(), offset, false, first)
                 .thenApply(result -> first.millis().orElseThrow(() -> ReadErrors.notNow(id)));
     }

@@ -300,11 +300,18 @@ public record RetentionPlan(
         return limit > 0 && amount >= limit;
     }
 
-    /** A missing segment stops retention too, because removing it would fix its count at 0. */
+    /**
+     * A missing segment stops retention too, because removing it would fix its count at 0. So does
+     * an open transaction, whose readers are still waiting.
+     */
     private static int firstUnsealed(Facts facts, boolean includesOpen) {
         int last = facts.topic().lastSegment().number();
         return facts.topic().segments().stream()
-                .filter(segment -> segment.state() == SegmentState.SEALING)
+                .filter(
+                        segment ->
+                                segment.state() == SegmentState.SEALING
+                                        || (segment.number() < last
+                                                && !facts.topic().isStable(segment.number())))
                 .mapToInt(SegmentMetadata::number)
                 .findFirst()
                 .orElse(includesOpen ? last + 1 : last);

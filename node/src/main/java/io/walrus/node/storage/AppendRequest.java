@@ -2,6 +2,7 @@ package io.walrus.node.storage;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Entries for one topic on their way from a connection to the log; PUT and all forms of APPEND
@@ -17,6 +18,7 @@ import java.util.List;
  * @param needsOffset they are sent only to a segment whose topic offsets are known
  * @param isPatient their wait for a leader starts again whenever a patient append before them is
  *     stored
+ * @param transaction null outside a transaction
  */
 public record AppendRequest(
         List<ByteBuffer> payloads,
@@ -27,7 +29,8 @@ public record AppendRequest(
         long topicId,
         boolean isRecords,
         boolean needsOffset,
-        boolean isPatient) {
+        boolean isPatient,
+        @Nullable InTransaction transaction) {
 
     /** Entries that do not need a topic offset. */
     public AppendRequest(
@@ -38,7 +41,17 @@ public record AppendRequest(
             ProducerSequence first,
             long topicId,
             boolean isRecords) {
-        this(payloads, isAtomic, isForwarded, segment, first, topicId, isRecords, false, false);
+        this(
+                payloads,
+                isAtomic,
+                isForwarded,
+                segment,
+                first,
+                topicId,
+                isRecords,
+                false,
+                false,
+                null);
     }
 
     /** Plain entries. */
@@ -84,7 +97,8 @@ public record AppendRequest(
                 topicId,
                 isRecords,
                 true,
-                isPatient);
+                isPatient,
+                transaction);
     }
 
     /** The same entries, for a sender that would rather wait than have later ones overtake them. */
@@ -98,7 +112,8 @@ public record AppendRequest(
                 topicId,
                 isRecords,
                 needsOffset,
-                true);
+                true,
+                transaction);
     }
 
     /** The same entries and numbers from another origin. */
@@ -112,7 +127,46 @@ public record AppendRequest(
                 topicId,
                 isRecords,
                 needsOffset,
-                isPatient);
+                isPatient,
+                transaction);
+    }
+
+    /** The same entries in a transaction. Records must be atomic, and numbered by their epoch. */
+    public AppendRequest in(InTransaction other) {
+        return new AppendRequest(
+                payloads,
+                isAtomic,
+                isForwarded,
+                segment,
+                first,
+                topicId,
+                isRecords,
+                needsOffset,
+                isPatient,
+                other);
+    }
+
+    /** A marker for a segment that this node leads. */
+    public static AppendRequest ofMarker(StoredSegment segment, InTransaction.Marker marker) {
+        return new AppendRequest(
+                        List.of(EntryHeader.markerBody(marker.commits())),
+                        true,
+                        true,
+                        segment.number(),
+                        ProducerSequence.NONE,
+                        segment.topic().id())
+                .in(marker);
+    }
+
+    /** The number of the transaction, or 0 if there is none. */
+    long transactionNumber() {
+        return transaction instanceof InTransaction.Numbered numbered ? numbered.transaction() : 0;
+    }
+
+    /** Whether these are records that the marker of their transaction has overtaken. */
+    boolean isAfterMarker() {
+        return transaction instanceof InTransaction.Enlisted enlisted
+                && !enlisted.isOpen().getAsBoolean();
     }
 
     public int count() {
@@ -158,6 +212,7 @@ public record AppendRequest(
                 topicId,
                 isRecords,
                 needsOffset,
-                isPatient);
+                isPatient,
+                transaction);
     }
 }

@@ -18,19 +18,23 @@ import java.nio.ByteOrder;
  *  +------+---------+
  * </pre>
  *
- * Kinds 2 and 3 are kinds 0 and 1 for a payload in {@link RecordFormat}.
+ * Kinds 2 and 3 are kinds 0 and 1 for a payload in {@link RecordFormat}. Kind 7 is kind 3 followed
+ * by the number of a transaction (i64). Kind 4 is a marker: kind 0 followed by that number, with a
+ * payload of one byte, which is 1 for a commit and 0 for an abort.
  *
  * <p>A payload whose buffer has enough space in front of its position is not copied.
  */
 public final class EntryHeader {
 
-    /** The longest one, in bytes. */
+    /** The longest one outside a transaction, in bytes. */
     static final int BYTES_MAX = 17;
 
     private static final int KIND_BYTES = 1;
     private static final byte PLAIN = 0;
     private static final byte NUMBERED = 1;
     private static final byte RECORD = 2;
+    static final byte TRANSACTIONAL = 4;
+    static final byte TRANSACTIONAL_RECORD = TRANSACTIONAL | RECORD | NUMBERED;
 
     private EntryHeader() {}
 
@@ -43,8 +47,18 @@ public final class EntryHeader {
      *     mark}
      */
     static ByteBuffer wrap(ByteBuffer payload, ProducerSequence mark, int ahead, boolean isRecord) {
-        int form = isRecord ? RECORD : PLAIN;
-        int head = mark.isNone() ? KIND_BYTES : BYTES_MAX;
+        return wrap(payload, mark, ahead, isRecord, 0);
+    }
+
+    /** Likewise, in a transaction unless its number is 0. */
+    static ByteBuffer wrap(
+            ByteBuffer payload,
+            ProducerSequence mark,
+            int ahead,
+            boolean isRecord,
+            long transaction) {
+        int form = (isRecord ? RECORD : PLAIN) | (transaction == 0 ? 0 : TRANSACTIONAL);
+        int head = lengthOf(mark.isNone() ? form : form | NUMBERED);
         ByteBuffer wrapped = withRoom(payload, head);
         int at = wrapped.position();
         if (mark.isNone()) {
@@ -54,7 +68,29 @@ public final class EntryHeader {
                     .putLong(at + KIND_BYTES, mark.producer())
                     .putLong(at + KIND_BYTES + Long.BYTES, mark.sequence() + ahead);
         }
-        return wrapped;
+        return transaction == 0 ? wrapped : wrapped.putLong(at + head - Long.BYTES, transaction);
+    }
+
+    static ByteBuffer markerBody(boolean commits) {
+        return ByteBuffer.wrap(new byte[] {(byte) (commits ? 1 : 0)});
+    }
+
+    /** Whether the entry is a marker, or a record of a transaction. */
+    static boolean isTransactional(ByteBuffer stored) {
+        return (kindIn(stored) & TRANSACTIONAL) != 0;
+    }
+
+    static boolean isMarker(ByteBuffer stored) {
+        return kindIn(stored) == TRANSACTIONAL;
+    }
+
+    /** Whether a marker commits its transaction. */
+    static boolean commits(ByteBuffer marker) {
+        return marker.get(marker.limit() - 1) == 1;
+    }
+
+    static long transactionOf(long offset, ByteBuffer stored) {
+        return bigEndian(stored, bodyStart(offset, stored) - Long.BYTES);
     }
 
     private static ByteBuffer withRoom(ByteBuffer payload, int head) {
@@ -85,7 +121,12 @@ public final class EntryHeader {
 
     /** The length of the header at the buffer's position. */
     static int length(long offset, ByteBuffer stored) {
-        return (kind(offset, stored) & NUMBERED) == 0 ? KIND_BYTES : BYTES_MAX;
+        return lengthOf(kind(offset, stored));
+    }
+
+    private static int lengthOf(int kind) {
+        return ((kind & NUMBERED) == 0 ? KIND_BYTES : BYTES_MAX)
+                + ((kind & TRANSACTIONAL) == 0 ? 0 : Long.BYTES);
     }
 
     /** Whether the header at the buffer's position is followed by an encoded record. */
@@ -115,8 +156,8 @@ public final class EntryHeader {
     static boolean isOn(ByteBuffer bytes) {
         byte kind = kindIn(bytes);
         return kind >= 0
-                && kind <= (NUMBERED | RECORD)
-                && ((kind & NUMBERED) == 0 || bytes.remaining() >= BYTES_MAX);
+                && (kind <= TRANSACTIONAL || kind == TRANSACTIONAL_RECORD)
+                && bytes.remaining() >= lengthOf(kind);
     }
 
     private static byte kind(long offset, ByteBuffer bytes) {
@@ -124,7 +165,7 @@ public final class EntryHeader {
             return kindIn(bytes);
         }
         throw new IllegalStateException(
-                "expected an entry of kind 0 to 3 at offset %d, found kind %d in an entry of %d bytes; it was written by a newer release"
+                "expected an entry of kind 0 to 4 or 7 at offset %d, found kind %d in an entry of %d bytes; it was written by a newer release"
                         .formatted(offset, kindIn(bytes), bytes.remaining()));
     }
 

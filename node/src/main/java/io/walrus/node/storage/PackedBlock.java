@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *    32 the record's timestamp was taken out
  *    64 that timestamp has changed             the difference
  *   128 the body is the whole entry, whose header is of another kind
+ *   131 kind 7; flag 16 then has a third number: the difference of the transaction
  * </pre>
  *
  * Numbers are {@link VarBytes}, and all differences start from 0 in each block.
@@ -43,6 +44,7 @@ final class PackedBlock implements BlockCache.Cached {
     private static final int HAS_TIMESTAMP = 32;
     private static final int NEW_TIMESTAMP = 64;
     private static final int VERBATIM = 128;
+    private static final int IN_TRANSACTION = VERBATIM | KIND;
 
     /** The memory of an entry's offset, time and position. */
     private static final int ENTRY_OVERHEAD_BYTES = 20;
@@ -150,6 +152,7 @@ final class PackedBlock implements BlockCache.Cached {
         long appendedMillis;
         long producer;
         long sequence;
+        long transaction;
         long timestampMillis;
     }
 
@@ -195,11 +198,12 @@ final class PackedBlock implements BlockCache.Cached {
     private static int encodeEntry(
             ByteBuffer entry, Prediction expected, Buffer numbers, ByteBuffer bodies) {
         int flags = VERBATIM;
-        if (EntryHeader.isOn(entry) && entry.get(entry.position()) <= KIND) {
+        if (EntryHeader.isOn(entry) && !EntryHeader.isMarker(entry)) {
             boolean hasTimestamp = timestampAt(entry) >= 0;
-            flags = entry.get();
+            byte kind = entry.get();
+            flags = kind == EntryHeader.TRANSACTIONAL_RECORD ? IN_TRANSACTION : kind;
             if ((flags & NUMBERED) != 0) {
-                flags |= encodeNumbering(entry.getLong(), entry.getLong(), expected, numbers);
+                flags |= encodeNumbering(entry, isInTransaction(flags), expected, numbers);
             }
             if (hasTimestamp) {
                 bodies.put(entry.get());
@@ -211,12 +215,22 @@ final class PackedBlock implements BlockCache.Cached {
     }
 
     private static int encodeNumbering(
-            long producer, long sequence, Prediction expected, Buffer numbers) {
-        boolean isContinued = producer == expected.producer && sequence == expected.sequence;
+            ByteBuffer entry, boolean isInTransaction, Prediction expected, Buffer numbers) {
+        long producer = entry.getLong();
+        long sequence = entry.getLong();
+        long transaction = isInTransaction ? entry.getLong() : expected.transaction;
+        boolean isContinued =
+                producer == expected.producer
+                        && sequence == expected.sequence
+                        && transaction == expected.transaction;
         if (!isContinued) {
             VarBytes.appendDifference(numbers, producer - expected.producer);
             VarBytes.appendDifference(numbers, sequence - expected.sequence);
+            if (isInTransaction) {
+                VarBytes.appendDifference(numbers, transaction - expected.transaction);
+            }
         }
+        expected.transaction = transaction;
         expected.producer = producer;
         expected.sequence = sequence + 1;
         return isContinued ? 0 : NEW_NUMBERING;
@@ -314,6 +328,7 @@ final class PackedBlock implements BlockCache.Cached {
         if ((flags & NEW_NUMBERING) != 0) {
             expected.producer += numbers.difference();
             expected.sequence += numbers.difference();
+            expected.transaction += isInTransaction(flags) ? numbers.difference() : 0;
         }
         if ((flags & NEW_TIMESTAMP) != 0) {
             expected.timestampMillis += numbers.difference();
@@ -325,10 +340,16 @@ final class PackedBlock implements BlockCache.Cached {
         int moved = 0;
         if ((flags & VERBATIM) == 0) {
             entries[at++] = (byte) (flags & KIND);
+        } else if (isInTransaction(flags)) {
+            entries[at++] = EntryHeader.TRANSACTIONAL_RECORD;
         }
         if ((flags & NUMBERED) != 0) {
             out.putLong(at, expected.producer).putLong(at + Long.BYTES, expected.sequence++);
             at += 2 * Long.BYTES;
+        }
+        if (isInTransaction(flags)) {
+            out.putLong(at, expected.transaction);
+            at += Long.BYTES;
         }
         if ((flags & HAS_TIMESTAMP) != 0) {
             entries[at++] = entries[body + moved++];
@@ -343,5 +364,9 @@ final class PackedBlock implements BlockCache.Cached {
 
     private int length(int index) {
         return starts[index + 1] - starts[index];
+    }
+
+    private static boolean isInTransaction(int flags) {
+        return (flags & IN_TRANSACTION) == IN_TRANSACTION;
     }
 }

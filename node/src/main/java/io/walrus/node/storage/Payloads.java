@@ -12,6 +12,9 @@ public final class Payloads {
     /** A payload that has this many unused bytes before its position gets its header there. */
     public static final int ROOM_BYTES = EntryHeader.BYTES_MAX;
 
+    /** The same for a record in a transaction. */
+    public static final int TRANSACTIONAL_ROOM_BYTES = ROOM_BYTES + Long.BYTES;
+
     private Payloads() {}
 
     /**

@@ -21,7 +21,8 @@ public record ProducerEpoch(long id, short epoch) {
     /** Only the bits of a producer id below this are stored. */
     public static final long ID_END = 1L << (62 - EPOCH_BITS);
 
-    static ProducerEpoch unpack(long producer) {
+    /** Returns the epoch that an entry header names as its producer. */
+    public static ProducerEpoch unpack(long producer) {
         return new ProducerEpoch(
                 (producer >> EPOCH_BITS) % ID_END, (short) (producer & Short.MAX_VALUE));
     }

@@ -17,6 +17,7 @@ final class ProducerScan {
 
     private long nextSequence;
     private int count;
+    private long transaction;
 
     /** The number of entries that it has seen. */
     long end() {
@@ -39,7 +40,10 @@ final class ProducerScan {
 
     void add(ByteBuffer stored) {
         ProducerSequence mark = EntryHeader.markOf(end, stored);
+        long number =
+                EntryHeader.isTransactional(stored) ? EntryHeader.transactionOf(end, stored) : 0;
         if (mark.producer() != producer
+                || number != transaction
                 || mark.sequence() != nextSequence
                 || count == Integer.MAX_VALUE) {
             endRun();
@@ -47,7 +51,10 @@ final class ProducerScan {
         if (!mark.isNone()) {
             producer = mark.producer();
             nextSequence = mark.sequence() + 1;
+            transaction = number;
             count++;
+        } else if (number != 0) {
+            table.transactions().addMarker(number, EntryHeader.commits(stored), end);
         }
         end++;
     }
@@ -62,6 +69,9 @@ final class ProducerScan {
             table.stored(
                     table.begin(new ProducerSequence(producer, nextSequence - count), count),
                     end - count);
+            if (transaction != 0) {
+                table.storedIn(transaction, producer, end - count, count);
+            }
             count = 0;
         }
     }

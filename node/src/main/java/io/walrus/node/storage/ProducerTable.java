@@ -99,8 +99,23 @@ final class ProducerTable {
 
     private final NavigableMap<Long, Line> lines = new TreeMap<>();
 
+    private final SegmentTransactions transactions = new SegmentTransactions();
+
     synchronized boolean isFull() {
-        return lines.size() >= PRODUCERS_MAX;
+        return lines.size() >= PRODUCERS_MAX || transactions.isFull();
+    }
+
+    SegmentTransactions transactions() {
+        return transactions;
+    }
+
+    /**
+     * Notes stored records of a transaction. Each transaction may have an epoch of its own, so the
+     * earlier epochs, which are fenced, are forgotten.
+     */
+    synchronized void storedIn(long transaction, long producer, long offset, int count) {
+        lines.subMap(ProducerEpoch.firstOf(producer), producer).clear();
+        transactions.addRecords(transaction, producer, offset, count);
     }
 
     /** Whether an append is to be written: it has no numbers, or is its producer's next one. */
@@ -287,6 +302,9 @@ final class ProducerTable {
     /** Nothing of it was written; it may come again. */
     synchronized void undo(ProducerSequence first, Run run) {
         Line line = lines.get(first.producer());
+        if (line == null) {
+            return;
+        }
         line.runs.remove(run);
         line.undoneStart = Math.min(line.undoneStart, run.sequence);
         line.next = line.runs.isEmpty() ? line.undoneStart : line.runs.peekLast().end();

@@ -17,7 +17,10 @@ public record ReadResult(CursorPosition next, Stop stop, int count) {
         LIMIT,
         /** The segment has no further readable entries. */
         END_OF_SEGMENT,
-        /** The topic's leader has confirmed that there are no further entries yet. */
+        /**
+         * The topic's leader has confirmed that there are no further entries yet, or an open
+         * transaction holds them back.
+         */
         END_OF_TOPIC,
         /** An operator has given up the segment before {@code next}, so nothing was read. */
         LOST

@@ -24,6 +24,20 @@ public interface RecordSink {
         public static final List<Reach> BY_CODE = List.of(SEGMENT, PART, CONSECUTIVE);
     }
 
+    /** Which entries of transactions a sink gets. The others look like holes. */
+    enum Isolation {
+        /** Committed records. The read ends before the first record of an open transaction. */
+        COMMITTED,
+        /** All records, but no markers. */
+        UNCOMMITTED,
+        /** Everything that is stored. Only this node's own copy can be read in this way. */
+        STORED
+    }
+
+    default Isolation isolation() {
+        return Isolation.COMMITTED;
+    }
+
     /** Announces the segment that the following entries belong to. */
     default void startSegment(SegmentMetadata segment) {}
 

@@ -1,5 +1,6 @@
 package io.walrus.node.storage;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.wal.EntryVisitor;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -10,9 +11,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the producers of the sealed segments on this node, for the leader of a later segment. The
- * answer comes from the table that the node kept while it stored the segment, as its leader or as a
- * follower. After a restart, the segment is read once.
+ * Reports the producers and transactions of the sealed segments on this node, for readers and for
+ * the leader of a later segment. The answer comes from the table that the node kept while it stored
+ * the segment, as its leader or as a follower. After a restart, the segment is read once.
  *
  * <p>Thread-safe. The lock guards the cache. Segments are read one at a time, so that a node with
  * many topics does not occupy every storage worker.
@@ -27,10 +28,16 @@ public final class SealedProducers {
     /** A copy may have more entries than the count that the cluster agreed on. */
     private record Key(StoredSegment segment, long count) {}
 
+    private record Summary(Buffer producers, SegmentTransactions transactions) {
+        long bytes() {
+            return producers.length() + transactions.memoryBytes();
+        }
+    }
+
     private final SegmentLog log;
     private final ReplicaStore replicas;
     private final Executor workers;
-    private final Map<Key, byte[]> cached = new LinkedHashMap<>();
+    private final Map<Key, Summary> cached = new LinkedHashMap<>();
     private long cachedBytes;
     private CompletionStage<?> lastScan = CompletableFuture.completedStage(null);
 
@@ -43,7 +50,7 @@ public final class SealedProducers {
     /** Keeps what the writer of a segment knew when it was sealed with that count. */
     void remember(StoredSegment segment, long count, ProducerTable table) {
         table.history(segment.number())
-                .ifPresent(history -> cache(new Key(segment, count), history));
+                .ifPresent(history -> cache(new Key(segment, count), history, table));
     }
 
     /** Whether {@link #of} can answer without reading the segment. */
@@ -55,20 +62,34 @@ public final class SealedProducers {
      * The producers of a segment's first {@code count} entries, in {@link ProducerHistoryFormat}.
      * Fails if this node cannot read all of them.
      */
-    public synchronized CompletionStage<byte[]> of(StoredSegment segment, long count) {
-        var key = new Key(segment, count);
-        byte[] known = cached.get(key);
+    public CompletionStage<byte[]> of(StoredSegment segment, long count) {
+        return summary(new Key(segment, count)).thenApply(found -> found.producers().getBytes());
+    }
+
+    /** Likewise, the transactions. */
+    public CompletionStage<SegmentTransactions> transactionsOf(StoredSegment segment, long count) {
+        return summary(new Key(segment, count)).thenApply(Summary::transactions);
+    }
+
+    /** The transactions, or null if the segment has to be read first. */
+    @Nullable SegmentTransactions knownTransactions(StoredSegment segment, long count) {
+        Summary known = cached(new Key(segment, count));
+        return known == null ? null : known.transactions();
+    }
+
+    private synchronized CompletionStage<Summary> summary(Key key) {
+        Summary known = cached.get(key);
         if (known != null) {
             return CompletableFuture.completedStage(known);
         }
-        CompletionStage<byte[]> scanned =
+        CompletionStage<Summary> scanned =
                 lastScan.handleAsync((result, failure) -> scan(key), workers);
         lastScan = scanned;
         return scanned;
     }
 
-    private byte[] scan(Key key) {
-        byte[] known = cached(key);
+    private Summary scan(Key key) {
+        Summary known = cached(key);
         if (known != null) {
             return known;
         }
@@ -92,25 +113,27 @@ public final class SealedProducers {
                                 .formatted(key.count(), segment, from));
             }
         }
-        return cache(key, scan.table().history(segment.number()).orElseThrow());
+        return cache(key, scan.table().history(segment.number()).orElseThrow(), scan.table());
     }
 
-    private synchronized byte @Nullable [] cached(Key key) {
+    private synchronized @Nullable Summary cached(Key key) {
         return cached.get(key);
     }
 
-    private byte[] cache(Key key, ProducerHistory history) {
-        byte[] bytes = ProducerHistoryFormat.encode(history);
+    private Summary cache(Key key, ProducerHistory history, ProducerTable table) {
+        var summary =
+                new Summary(
+                        Buffer.buffer(ProducerHistoryFormat.encode(history)), table.transactions());
         synchronized (this) {
-            if (cached.putIfAbsent(key, bytes) == null) {
-                cachedBytes += bytes.length;
+            if (cached.putIfAbsent(key, summary) == null) {
+                cachedBytes += summary.bytes();
             }
-            Iterator<byte[]> oldest = cached.values().iterator();
+            Iterator<Summary> oldest = cached.values().iterator();
             while (cached.size() > CACHED_MAX || cachedBytes > CACHED_BYTES_MAX) {
-                cachedBytes -= oldest.next().length;
+                cachedBytes -= oldest.next().bytes();
                 oldest.remove();
             }
         }
-        return bytes;
+        return summary;
     }
 }

@@ -3,12 +3,15 @@ package io.walrus.node.storage;
 import static io.walrus.node.storage.SegmentStreams.streamOf;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.node.storage.ReadResult.Stop;
+import io.walrus.node.storage.TransactionFilter.Action;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -18,12 +21,16 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads this node's copies of segments. It decides how far a segment may be read, and on which
  * thread. Any thread may call; nothing blocks.
  */
 public final class SegmentReads {
+
+    /** A read that has to skip more entries than this leaves the calling thread. */
+    private static final int SKIPPED_AT_ONCE_MAX = 64;
 
     private final Wal wal;
     private final SegmentLog log;
@@ -38,6 +45,8 @@ public final class SegmentReads {
     private final Consumer<StoredSegment> whenDamaged;
     private volatile Function<StoredSegment, OptionalLong> agreedCount =
             segment -> OptionalLong.empty();
+    private volatile Function<StoredSegment, Optional<TransactionCheckpoint>> checkpoints =
+            segment -> Optional.empty();
 
     SegmentReads(
             Wal wal,
@@ -72,10 +81,19 @@ public final class SegmentReads {
     }
 
     /**
+     * Sets who knows the outcomes of transactions that cross segments. It must return none for a
+     * segment that was removed or compacted, whose aborted transactions are forgotten.
+     */
+    public void checkpoints(Function<StoredSegment, Optional<TransactionCheckpoint>> source) {
+        checkpoints = source;
+    }
+
+    /**
      * Offers the readable entries from an offset on to a sink.
      *
-     * @return stops at {@link Stop#LIMIT} or {@link Stop#END_OF_SEGMENT}. It fails only if the sink
-     *     has taken nothing, so a damaged entry is reported by the read that starts at it
+     * @return stops at {@link Stop#LIMIT} or {@link Stop#END_OF_SEGMENT}, or with {@link
+     *     Stop#END_OF_TOPIC} before an open transaction. It fails only if the sink has taken
+     *     nothing, so a damaged entry is reported by the read that starts at it
      */
     public CompletionStage<ReadResult> read(StoredSegment segment, long offset, RecordSink sink) {
         return read(segment, offset, sink, () -> {});
@@ -95,14 +113,19 @@ public final class SegmentReads {
             if (offset >= end
                     || isInMemory(segment, offset, Math.min(end - offset, sink.entriesMax()))) {
                 requireHeld.run();
-                return CompletableFuture.completedFuture(
-                        new Pass(segment, offset, end, sink).run());
+                var pass = new Pass(segment, offset, end, sink);
+                pass.skipsLeft = SKIPPED_AT_ONCE_MAX + Math.min(end - offset, sink.entriesMax());
+                ReadResult result = pass.run();
+                if (result.count() > 0 || (pass.skipsLeft > 0 && !pass.needsScan())) {
+                    return CompletableFuture.completedFuture(result);
+                }
             }
         } catch (RuntimeException | Error refused) {
             return CompletableFuture.failedFuture(new CompletionException(refused));
         }
         return CompletableFuture.supplyAsync(
-                () -> readOnWorker(segment, offset, sink, requireHeld), workers);
+                        () -> readOnWorker(segment, offset, sink, requireHeld), workers)
+                .thenCompose(Function.identity());
     }
 
     /**
@@ -192,11 +215,19 @@ public final class SegmentReads {
                                         : OptionalLong.empty());
     }
 
-    private ReadResult readOnWorker(
+    private CompletionStage<ReadResult> readOnWorker(
             StoredSegment segment, long offset, RecordSink sink, Runnable requireHeld) {
         long end = endFor(segment, offset);
         requireHeld.run();
-        ReadResult result = new Pass(segment, offset, end, sink).run();
+        var pass = new Pass(segment, offset, end, sink);
+        ReadResult result = pass.run();
+        if (result.count() == 0 && pass.needsScan()) {
+            return replicas.producers()
+                    .transactionsOf(segment, end)
+                    .thenApplyAsync(
+                            scanned -> new Pass(segment, offset, end, sink).with(scanned).run(),
+                            workers);
+        }
         PackedSegment blocks = packed.find(segment);
         if (blocks != null) {
             if (sink.wantsReadAhead()) {
@@ -207,7 +238,14 @@ public final class SegmentReads {
             warm.afterRead(
                     segment, offset, next - offset, end, ahead -> readAhead(segment, next, ahead));
         }
-        return result;
+        return CompletableFuture.completedFuture(result);
+    }
+
+    private @Nullable SegmentTransactions transactionsUpTo(StoredSegment segment, long end) {
+        SegmentWriter writer = writers.find(segment);
+        return writer != null && end <= writer.ackedCount()
+                ? writer.producers().transactions()
+                : replicas.producers().knownTransactions(segment, end);
     }
 
     private void readAhead(StoredSegment segment, long offset, EntryVisitor visitor) {
@@ -269,6 +307,12 @@ public final class SegmentReads {
         private long next;
         private int count;
         private boolean isRefused;
+        private long skipsLeft = Long.MAX_VALUE;
+
+        /** Null until the read meets a transactional entry. */
+        private @Nullable TransactionFilter filter;
+
+        private Action lastAction = Action.OFFER;
 
         Pass(StoredSegment segment, long from, long end, RecordSink sink) {
             this.segment = segment;
@@ -277,6 +321,28 @@ public final class SegmentReads {
             this.sink = sink;
             this.entriesMax = sink.entriesMax();
             this.next = from;
+        }
+
+        Pass with(SegmentTransactions scanned) {
+            filter = filterFor(scanned);
+            return this;
+        }
+
+        boolean needsScan() {
+            return lastAction == Action.SCAN;
+        }
+
+        private TransactionFilter filterFor(@Nullable SegmentTransactions inSegment) {
+            return new TransactionFilter(
+                    segment, sink.isolation(), inSegment, checkpoints.apply(segment));
+        }
+
+        private Action actionFor(long offset, ByteBuffer stored) {
+            if (filter == null) {
+                filter = filterFor(transactionsUpTo(segment, end));
+            }
+            lastAction = filter.actionFor(offset, stored);
+            return lastAction;
         }
 
         ReadResult run() {
@@ -289,9 +355,10 @@ public final class SegmentReads {
                     throw unreadable;
                 }
             }
+            Stop early = lastAction == Action.STOP ? Stop.END_OF_TOPIC : Stop.LIMIT;
             return new ReadResult(
                     new CursorPosition(segment.number(), next),
-                    next < end ? Stop.LIMIT : Stop.END_OF_SEGMENT,
+                    next < end ? early : Stop.END_OF_SEGMENT,
                     count);
         }
 
@@ -313,7 +380,12 @@ public final class SegmentReads {
                 return false;
             }
             next = offset;
-            if (!sink.offer(offset, appendedMillis, stored)) {
+            Action action =
+                    EntryHeader.isTransactional(stored) ? actionFor(offset, stored) : Action.OFFER;
+            if (action == Action.SKIP) {
+                return ++next < end && --skipsLeft > 0;
+            }
+            if (action != Action.OFFER || !sink.offer(offset, appendedMillis, stored)) {
                 isRefused = true;
                 return false;
             }

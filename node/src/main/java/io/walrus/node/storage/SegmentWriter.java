@@ -244,6 +244,8 @@ final class SegmentWriter {
                     refuse(next, "the segment is closed for writing");
                 } else if (next.pipeline.isAborted() || !mayWrite()) {
                     refuse(next, "this node does not hold the lease");
+                } else if (next.request.isAfterMarker()) {
+                    refuse(next, "the transaction has ended");
                 } else if (producers.isNext(next)) {
                     isDone = write(mayWait ? gather(next) : alone(next), mayWait);
                 } else {

@@ -4,6 +4,7 @@ import static io.walrus.node.storage.SegmentStreams.streamOf;
 
 import io.walrus.node.task.Scheduler;
 import io.walrus.wal.Wal;
+import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -216,13 +217,30 @@ public final class SegmentWriters {
                                     long count = sealStream(segment);
                                     if (writer != null) {
                                         finder.remember(segment, writer.producers());
-                                        replicas.producers()
-                                                .remember(segment, count, writer.producers());
+                                        rememberProducers(segment, count, writer);
                                     }
                                     writers.remove(segment);
                                     return count;
                                 },
                                 workers));
+    }
+
+    /** A writer does not know the entries whose outcome was unknown. */
+    private void rememberProducers(StoredSegment segment, long count, SegmentWriter writer) {
+        if (writer.ackedCount() == count) {
+            replicas.producers().remember(segment, count, writer.producers());
+        }
+    }
+
+    /**
+     * The transactions among the acknowledged entries of a segment, and perhaps among some that are
+     * about to be acknowledged. The result is valid only if {@link #isTopicEnd} holds afterwards.
+     */
+    public SegmentTransactions.Prefix transactions(StoredSegment segment) {
+        SegmentWriter writer = writers.get(segment);
+        return writer == null
+                ? new SegmentTransactions.Prefix(0, List.of())
+                : writer.producers().transactions().prefix(segment.number(), writer.ackedCount());
     }
 
     private long sealStream(StoredSegment segment) {

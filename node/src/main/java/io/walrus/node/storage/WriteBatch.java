@@ -57,6 +57,7 @@ final class WriteBatch {
         boolean mayBeCut = !next.request.isAtomic() && !next.request.isJoinedRecords();
         return size < capacity
                 && !next.pipeline.isAborted()
+                && !next.request.isAfterMarker()
                 && producers.isNext(next)
                 && (mayBeCut || size + next.request.count() <= capacity)
                 && size + next.request.count() <= ENTRIES_MAX
@@ -79,9 +80,16 @@ final class WriteBatch {
         for (int at = 0; at < appends.size(); at++) {
             AppendRequest request = appends.get(at).request;
             ProducerSequence first = firsts.get(at);
+            long transaction = request.transactionNumber();
             int count = Math.min(capacity - all.size(), request.count());
             for (int i = 0; i < count; i++) {
-                all.add(EntryHeader.wrap(request.payloads().get(i), first, i, request.isRecords()));
+                all.add(
+                        EntryHeader.wrap(
+                                request.payloads().get(i),
+                                first,
+                                i,
+                                request.isRecords(),
+                                transaction));
             }
         }
         return all;
@@ -94,7 +102,17 @@ final class WriteBatch {
             if (runs.get(i) != null) {
                 producers.stored(runs.get(i), next);
             }
-            next += appends.get(i).request.count();
+            AppendRequest request = appends.get(i).request;
+            if (request.transaction() instanceof InTransaction.Marker marker) {
+                producers.transactions().addMarker(marker.transaction(), marker.commits(), next);
+            } else if (request.transaction() != null) {
+                producers.storedIn(
+                        request.transactionNumber(),
+                        request.first().producer(),
+                        next,
+                        request.count());
+            }
+            next += request.count();
         }
     }
 

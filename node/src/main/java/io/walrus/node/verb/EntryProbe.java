@@ -1,6 +1,7 @@
 package io.walrus.node.verb;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
@@ -13,9 +14,12 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.cursor.SharedCursor;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.read.FirstAppendTime;
 import io.walrus.node.read.ReadErrors;
+import io.walrus.node.read.TopicReads;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
@@ -52,6 +56,7 @@ public final class EntryProbe {
     private final PeerLinks peers;
     private final SharedCursors cursors;
     private final Watches watches;
+    private final TopicReads reads;
 
     public EntryProbe(
             LeaseHolder self,
@@ -59,7 +64,9 @@ public final class EntryProbe {
             SegmentStore store,
             PeerLinks peers,
             SharedCursors cursors,
-            Watches watches) {
+            Watches watches,
+            TopicReads reads) {
+        this.reads = reads;
         this.self = self;
         this.metadata = metadata;
         this.store = store;
@@ -117,6 +124,12 @@ public final class EntryProbe {
         if (segment.isLost(metadata.view()) && segment.loss() != Loss.SKIPPED) {
             return done(ReadErrors.lost(new SegmentId(topic.name(), segment.number()), segment));
         }
+        if (topic.transactions().isPresent()
+                && (segment.state() == SegmentState.SEALED
+                        ? !topic.isStable(segment.number())
+                        : segment.leaderNode() == self.nodeId())) {
+            return byReading(topic, new CursorPosition(wait.segment(), wait.offset()));
+        }
         return segment.state() == SegmentState.SEALED
                 ? done(Reply.ok())
                 : atEndOf(
@@ -124,6 +137,16 @@ public final class EntryProbe {
                         topic,
                         segment,
                         segment.number() == wait.segment() ? wait.offset() : 0);
+    }
+
+    /** Markers and uncommitted records take offsets, so a count cannot show what is readable. */
+    private CompletionStage<Reply> byReading(TopicMetadata topic, CursorPosition place) {
+        return reads.read(topic, place, new FirstAppendTime(RecordSink.Isolation.COMMITTED))
+                .thenApply(
+                        result ->
+                                result.count() == 0 && result.next().segment() == place.segment()
+                                        ? Reply.empty()
+                                        : Reply.ok());
     }
 
     private CompletionStage<Reply> atEndOf(

@@ -4,6 +4,8 @@ import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.backup.BackupReads;
 import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.topic.TopicChanges;
@@ -12,6 +14,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.WatchCommand;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -75,6 +78,17 @@ public final class NativeVerbs {
                             .compose(request -> Future.fromCompletionStage(backup(request, isPeer)))
                             .otherwise(Refusals::of)
                             .onSuccess(answer::accept);
+            case TXINIT ->
+                    Answer.of(answer)
+                            .completeWith(
+                                    ReplyCodecs.VERBATIM,
+                                    handlers.transactions()
+                                            .init((TransactionCommand.Init) command));
+            case TXEND ->
+                    Answer.of(answer)
+                            .completeWith(
+                                    ReplyCodecs.VERBATIM,
+                                    handlers.transactions().end((TransactionCommand.End) command));
             case WATCH -> answer.accept(handlers.watches().receive((WatchCommand) command));
             case MISSING, GIVEUP -> losses.answer((LossCommand) command, answer);
             default -> {

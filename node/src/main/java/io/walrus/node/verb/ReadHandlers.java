@@ -79,14 +79,25 @@ final class ReadHandlers {
         read(
                 topic,
                 place,
-                all,
+                request.isForwarded() && request.pin().groupId() == PlacedRead.UNCOMMITTED
+                        ? all.uncommitted()
+                        : all,
                 request,
                 (next, batch) ->
                         PlacedRead.reply(
                                 next.segment(),
                                 next.offset(),
-                                topic.missedBetween(place, batch.start()),
+                                isHeldBack(topic, request, batch)
+                                        ? PlacedRead.AT_END
+                                        : topic.missedBetween(place, batch.start()),
                                 batch.entries()));
+    }
+
+    /** Without this hint, a peer would take a short read of a sealed segment for a stale view. */
+    private static boolean isHeldBack(TopicMetadata topic, RoutedRequest request, ReadBatch batch) {
+        return request.isForwarded()
+                && batch.stop() == Stop.END_OF_TOPIC
+                && batch.next().segment() < topic.lastSegment().number();
     }
 
     void readGeneration(TopicMetadata topic, GenerationCommand.Read read, RoutedRequest request) {

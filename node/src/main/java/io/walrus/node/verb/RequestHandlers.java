@@ -16,6 +16,7 @@ import io.walrus.node.cursor.NamedCursors;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.replica.ReplicaRequests;
@@ -28,6 +29,7 @@ import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.topic.TopicChanges;
+import io.walrus.node.transaction.Transactions;
 import io.walrus.node.wait.Waiters;
 import io.walrus.node.wait.Watches;
 import io.walrus.protocol.BackupCommand;
@@ -41,11 +43,13 @@ import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TimestampCommand;
+import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.UsageCommand;
 import io.walrus.protocol.Verb;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -71,6 +75,7 @@ public final class RequestHandlers {
     private final Watches watches;
     private final ReplyMemory replyMemory;
     private final Restores restores;
+    private final TransactionHandlers transactions;
     private final Map<Class<?>, Step<Command.OnTopic>> steps = new HashMap<>();
 
     public RequestHandlers(
@@ -91,9 +96,11 @@ public final class RequestHandlers {
             TopicSizes sizes,
             RetentionMonitor retention,
             CompactionPauses pauses,
+            TransactionHandlers transactions,
             ReplyMemory replyMemory,
             LongSupplier clockNanos) {
         this.replyMemory = replyMemory;
+        this.transactions = transactions;
         this.metadata = metadata;
         this.changes = changes;
         this.longPolls = longPolls;
@@ -243,7 +250,44 @@ public final class RequestHandlers {
         on(
                 RecordCommand.Producers.class,
                 (topic, it, request) -> replicas.producers(topic, it, plain(request)));
+        onTransactions(named);
         requireAllHandled();
+    }
+
+    private void onTransactions(NamedCursors named) {
+        on(
+                TransactionCommand.CommitCursor.class,
+                (topic, it, request) ->
+                        forwarder.complete(
+                                request,
+                                ReplyCodecs.DONE,
+                                transactions.commitCursor(named, topic, it)));
+        on(
+                TransactionCommand.Unfinished.class,
+                (topic, it, request) ->
+                        forwarder.answer(
+                                request, transactions.unfinished(topic, it), reply -> reply));
+        onLeader(
+                TransactionCommand.Status.class,
+                Transactions.STATUS,
+                (topic, it) -> transactions.status(topic));
+        onLeader(TransactionCommand.Call.class, ReplyCodecs.VERBATIM, transactions::call);
+        onLeader(TransactionCommand.Mark.class, ReplyCodecs.DONE, transactions::mark);
+    }
+
+    private <C extends Command.OnTopic, T> void onLeader(
+            Class<C> kind, ReplyCodec<T> codec, BiFunction<TopicMetadata, C, Future<T>> here) {
+        on(
+                kind,
+                (topic, it, request) ->
+                        forwarder.toLeader(
+                                request,
+                                topic,
+                                () -> forwarder.complete(request, codec, here.apply(topic, it))));
+    }
+
+    TransactionHandlers transactions() {
+        return transactions;
     }
 
     /** Fails every test of a node if a new verb lacks its line above. */

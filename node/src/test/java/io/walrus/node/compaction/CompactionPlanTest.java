@@ -195,7 +195,8 @@ final class CompactionPlanTest {
                         settings,
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(passes));
+                        Optional.of(passes),
+                        Optional.empty());
         return CompactionPlan.of(
                 new CompactionPlan.Facts(
                         topic,

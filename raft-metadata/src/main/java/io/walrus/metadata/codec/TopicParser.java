@@ -15,6 +15,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TrimPoint;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -72,6 +73,7 @@ final class TopicParser {
         Optional<TrimPoint> trim = Optional.empty();
         Optional<ProducerCheckpoint> producers = Optional.empty();
         Optional<CompactionState> compaction = Optional.empty();
+        Optional<TransactionCheckpoint> transactions = Optional.empty();
         expect(JsonToken.START_OBJECT);
         while (nextField()) {
             switch (parser.currentName()) {
@@ -89,6 +91,7 @@ final class TopicParser {
                 case "trim" -> trim = optional(TrimPoint.class);
                 case "producers" -> producers = optional(ProducerCheckpoint.class);
                 case "compaction" -> compaction = optional(CompactionState.class);
+                case "transactions" -> transactions = optional(TransactionCheckpoint.class);
                 default -> throw unknownField();
             }
         }
@@ -106,7 +109,8 @@ final class TopicParser {
                 settings,
                 trim,
                 producers,
-                compaction);
+                compaction,
+                transactions);
     }
 
     @SuppressWarnings("NullableOptional") // Null is a missing field, and empty is a JSON null.

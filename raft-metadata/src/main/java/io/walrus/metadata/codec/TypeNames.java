@@ -22,6 +22,8 @@ import io.walrus.metadata.RestoreCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SetKafkaAddress;
+import io.walrus.metadata.TransactionChange;
+import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TrimPoint;
 import io.walrus.metadata.UseSegment;
 import java.util.List;
@@ -99,6 +101,12 @@ final class TypeNames {
                 value = CompactionCommand.BeginRenumbering.class,
                 name = "begin-renumbering"),
         @JsonSubTypes.Type(value = CompactionCommand.EndCompaction.class, name = "end-compaction"),
+        @JsonSubTypes.Type(
+                value = TransactionChange.CarryTransactions.class,
+                name = "carry-transactions"),
+        @JsonSubTypes.Type(
+                value = TransactionChange.EndTransaction.class,
+                name = "end-transaction"),
         @JsonSubTypes.Type(value = InGeneration.class, name = "in-generation"),
         @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier"),
         @JsonSubTypes.Type(value = OperationsCommand.DropReplica.class, name = "drop-replica")
@@ -153,7 +161,9 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, String> settings,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<TrimPoint> trim,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ProducerCheckpoint> producers,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CompactionState> compaction) {}
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CompactionState> compaction,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT)
+                    Optional<TransactionCheckpoint> transactions) {}
 
     /** What Jackson leaves out: whatever this says is equal to it. */
     static final class FirstLevel {

@@ -5,6 +5,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.read.FirstAppendTime;
+import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Retry;
 import java.util.Optional;
@@ -31,7 +32,7 @@ final class AppendTimes {
     static CompletionStage<Long> of(
             KafkaServices services, StoredTopic topic, AppendResult.Stored stored) {
         var place = new CursorPosition(stored.segment().number(), stored.firstOffset());
-        var first = new FirstAppendTime();
+        var first = new FirstAppendTime(RecordSink.Isolation.UNCOMMITTED);
         return Retry.every(services.scheduler(), RETRY_MILLIS)
                 .until(() -> read(services, topic, place, first), isOver -> isOver, PATIENCE_MILLIS)
                 .thenApply(

@@ -1,11 +1,14 @@
 package io.walrus.node.wiring.data;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendRouter;
+import io.walrus.node.append.PartitionTransactions;
 import io.walrus.node.backup.CompactionPauses;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.compaction.Cleaner;
@@ -16,6 +19,7 @@ import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.maintenance.CursorRepair;
 import io.walrus.node.maintenance.Maintenance;
+import io.walrus.node.participant.Participants;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.FailingRequests;
@@ -55,15 +59,18 @@ import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.topic.TopicChanges;
+import io.walrus.node.transaction.Transactions;
 import io.walrus.node.verb.EntryProbe;
 import io.walrus.node.verb.LongPolls;
 import io.walrus.node.verb.Losses;
 import io.walrus.node.verb.NativeVerbs;
 import io.walrus.node.verb.ReplyMemory;
 import io.walrus.node.verb.RequestHandlers;
+import io.walrus.node.verb.TransactionHandlers;
 import io.walrus.node.wait.Waiters;
 import io.walrus.node.wait.Watches;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -87,6 +94,8 @@ public final class DataPlaneWiring {
     private final Drain drain;
     private final CoordinatorRuntime coordinators;
     private final Groups groups;
+    private final Transactions transactions;
+    private final PartitionTransactions partitionTransactions;
     private final CommittedOffsets committedOffsets;
     private final NodeSurvey survey;
     private final Rebalancer rebalancer;
@@ -180,7 +189,12 @@ public final class DataPlaneWiring {
         this.waiters = new Waiters(scheduler);
         LongSupplier clockNanos = scheduler::nanoTime;
 
-        var appends = new AppendRouter(self, metadata, store, peers, waiters, clockNanos);
+        var reads = new SegmentReader(self, metadata, store, peers);
+        var participants = new Participants(metadata, this::transactions, scheduler);
+        var appends =
+                new AppendRouter(
+                        self, metadata, store, peers, waiters, reads, participants, clockNanos);
+        this.partitionTransactions = appends.transactions();
         var changes = new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler);
         this.router =
                 new Router(
@@ -188,7 +202,6 @@ public final class DataPlaneWiring {
         this.dataPlane = new RoutedDataPlane(router, metadata, changes.admin());
         this.losses = new Losses(metadata);
 
-        var reads = new SegmentReader(self, metadata, store, peers);
         this.topicReads = new TopicReads(reads);
         this.replication =
                 new Replication(
@@ -207,6 +220,14 @@ public final class DataPlaneWiring {
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
         var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, store.writers());
         this.coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
+        this.transactions =
+                new Transactions(
+                        router,
+                        dataPlane,
+                        metadata,
+                        coordinators,
+                        scheduler,
+                        store.clock()::latestMillis);
         this.committedOffsets =
                 new CommittedOffsets(coordinators, self.nodeId(), metadata, liveNodes);
         this.groups =
@@ -285,7 +306,7 @@ public final class DataPlaneWiring {
 
         var longPolls =
                 new LongPolls(
-                        new EntryProbe(self, metadata, store, peers, cursors, watches),
+                        new EntryProbe(self, metadata, store, peers, cursors, watches, topicReads),
                         metadata,
                         rollover,
                         groups,
@@ -311,6 +332,12 @@ public final class DataPlaneWiring {
                         sizes,
                         retention,
                         new CompactionPauses(self, metadata, peers, cleaner::pause),
+                        new TransactionHandlers(
+                                transactions,
+                                participants,
+                                partitionTransactions,
+                                dataPlane,
+                                scheduler),
                         new ReplyMemory(memory),
                         clockNanos);
 
@@ -349,10 +376,12 @@ public final class DataPlaneWiring {
                                 new CursorRepair(metadata, store.cursors(), dataPlane),
                                 rebalancer,
                                 packer),
-                        new Maintenance.Requests(appends, waiters, cursors, groups, coordinators));
+                        new Maintenance.Requests(
+                                appends, waiters, cursors, groups, coordinators, participants));
 
         store.whenDamaged(replicaMonitor::onDamage);
         store.reads().agreedCount(this::countOf);
+        store.reads().checkpoints(this::checkpointOf);
         store.writers()
                 .whenAcked(
                         topic -> {
@@ -363,6 +392,15 @@ public final class DataPlaneWiring {
 
     public DataPlane dataPlane() {
         return dataPlane;
+    }
+
+    public Transactions transactions() {
+        return transactions;
+    }
+
+    /** The transactions in the partitions that this node leads. */
+    public PartitionTransactions partitionTransactions() {
+        return partitionTransactions;
     }
 
     public NativeVerbs verbs() {
@@ -518,5 +556,12 @@ public final class DataPlaneWiring {
         return StoredSegment.find(metadata.view(), segment)
                 .filter(store.writers()::isWritable)
                 .isPresent();
+    }
+
+    private Optional<TransactionCheckpoint> checkpointOf(StoredSegment segment) {
+        ClusterMetadata view = metadata.view();
+        return segment.knownIn(view)
+                .flatMap(known -> segment.topic().knownIn(view))
+                .flatMap(TopicMetadata::transactions);
     }
 }

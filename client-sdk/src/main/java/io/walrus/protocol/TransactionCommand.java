@@ -1,0 +1,127 @@
+package io.walrus.protocol;
+
+import io.vertx.core.buffer.Buffer;
+import java.util.List;
+
+/** The requests of transactions. A transaction begins with its producer's first change. */
+public interface TransactionCommand extends Command.OfTransactions {
+
+    /** A request that needs the right to use a transactional id. */
+    interface WithId extends TransactionCommand {
+        /** Returns the transactional id. */
+        String id();
+    }
+
+    /** A request of the holder of a transactional id. */
+    interface OfProducer extends WithId {
+        TransactionalProducer producer();
+
+        @Override
+        default String id() {
+            return producer().id();
+        }
+    }
+
+    /**
+     * Takes over a transactional id. This fences its previous holder, and aborts that holder's open
+     * transaction. The JSON reply has the {@code producer} id and the {@code epoch}.
+     */
+    record Init(String id, int timeoutMillis) implements WithId {
+        public Init {
+            TransactionalProducer.checkId(id);
+            TransactionalProducer.checkTimeout(timeoutMillis);
+        }
+
+        @Override
+        public String toString() {
+            return "TXINIT " + TransactionalProducer.shown(id);
+        }
+    }
+
+    /**
+     * Appends records in a transaction, at consecutive offsets, and returns the place of the first.
+     *
+     * @param segment the only segment that may store them, or 0 for whichever is open
+     * @param joins whether the partition is added to the transaction if necessary. Only older Kafka
+     *     producers add it beforehand
+     * @param sequence the number of records that this epoch has sent to the partition before
+     * @param entries the records in {@link RecordFormat}
+     */
+    record AppendRecords(
+            String topic,
+            int segment,
+            TransactionalProducer producer,
+            boolean joins,
+            int sequence,
+            List<Buffer> entries)
+            implements OfProducer, Command.OnRecords {
+        public AppendRecords {
+            entries = new RecordCommand.Append(topic, segment, 0, sequence, entries).entries();
+        }
+
+        @Override
+        public String toString() {
+            return "TXAPPEND %s %s %d (%d records)"
+                    .formatted(topic, producer, sequence, entries.size());
+        }
+    }
+
+    /** Moves a named cursor forward to a place when the transaction commits. */
+    record CommitCursor(
+            String topic, String name, int segment, long offset, TransactionalProducer producer)
+            implements OfProducer, Command.OnRecords {
+        public CommitCursor {
+            TopicName.check(topic);
+            TopicName.checkCursor(name);
+            Range.segment(segment);
+            Range.offset(offset);
+        }
+    }
+
+    /**
+     * Commits or aborts the open transaction. The reply is like that of {@link Init}, for the next
+     * transaction. A repeated request gets the same outcome.
+     *
+     * <p>Only {@code ABORTED} and {@code FENCED} prove that the transaction was not committed.
+     */
+    record End(TransactionalProducer producer, boolean commits) implements OfProducer {}
+
+    /**
+     * Returns a partition's topic offsets {@code start}, {@code stable} and {@code end} as JSON,
+     * with its {@code open} transactions. No record before the stable offset belongs to one of
+     * them.
+     */
+    record Status(String topic) implements TransactionCommand, Command.OnRecords {
+        public Status {
+            TopicName.check(topic);
+        }
+    }
+
+    /** Carries one encoded request to a transaction coordinator. Only nodes may send it. */
+    record Call(String topic, List<Buffer> entries)
+            implements TransactionCommand, Command.OnRecords {
+        public Call {
+            TopicName.check(topic);
+            entries = List.copyOf(entries);
+            if (entries.size() != 1) {
+                throw new IllegalArgumentException("expected 1 entry, got " + entries.size());
+            }
+        }
+    }
+
+    /** Has the leader of a topic store the outcome of a transaction. Only nodes may send it. */
+    record Mark(String topic, long transaction, boolean commits)
+            implements TransactionCommand, Command.OnRecords {
+        public Mark {
+            TopicName.check(topic);
+        }
+    }
+
+    /** Lists the transactions without a marker in a sealed segment. Only nodes may send it. */
+    record Unfinished(String topic, int segment) implements TransactionCommand, Command.OnRecords {
+        public Unfinished {
+            TopicName.check(topic);
+            Range.segment(segment);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package io.walrus.protocol;
+
+import io.walrus.protocol.Verb.Access;
+import io.walrus.protocol.Verb.Effect;
+import io.walrus.protocol.Verb.Group;
+
+/** The rows of {@link Verb} for the requests of {@link TransactionCommand}. */
+final class TransactionVerbs {
+
+    static final VerbRow<TransactionCommand.Init> TXINIT =
+            new VerbRow<>(
+                    TransactionCommand.Init.class,
+                    Effect.REPEATABLE,
+                    Group.WORK,
+                    Access.TOKEN,
+                    ReplyForm.JSON,
+                    "TXINIT <id> <timeoutMillis>",
+                    in ->
+                            new TransactionCommand.Init(
+                                    TransactionalProducer.readId(in), in.integer()),
+                    (it, out) ->
+                            TransactionalProducer.writeId(it.id(), out).number(it.timeoutMillis()));
+
+    static final VerbRow<TransactionCommand.AppendRecords> TXAPPEND =
+            new VerbRow<>(
+                    TransactionCommand.AppendRecords.class,
+                    Effect.REPEATABLE,
+                    Group.APPEND,
+                    Access.WRITE,
+                    ReplyForm.PLACE,
+                    "TXAPPEND <topic> <segment> <id> <producer> <epoch> <mode> <sequence> <count> <records>",
+                    in ->
+                            new TransactionCommand.AppendRecords(
+                                    in.name(),
+                                    in.integer(),
+                                    TransactionalProducer.read(in),
+                                    in.either("join", "joined"),
+                                    in.integer(),
+                                    in.records()),
+                    (it, out) ->
+                            it.producer()
+                                    .write(out.number(it.segment()))
+                                    .word(it.joins() ? "join" : "joined")
+                                    .number(it.sequence())
+                                    .entries(it.entries()));
+
+    static final VerbRow<TransactionCommand.CommitCursor> TXCURSOR =
+            new VerbRow<>(
+                    TransactionCommand.CommitCursor.class,
+                    Effect.REPEATABLE,
+                    Group.WORK,
+                    Access.READ,
+                    ReplyForm.OK,
+                    "TXCURSOR <topic> <name> <segment> <offset> <id> <producer> <epoch>",
+                    in ->
+                            new TransactionCommand.CommitCursor(
+                                    in.name(),
+                                    in.name(),
+                                    in.integer(),
+                                    in.number(),
+                                    TransactionalProducer.read(in)),
+                    (it, out) ->
+                            it.producer()
+                                    .write(
+                                            out.word(it.name())
+                                                    .number(it.segment())
+                                                    .number(it.offset())));
+
+    static final VerbRow<TransactionCommand.End> TXEND =
+            new VerbRow<>(
+                    TransactionCommand.End.class,
+                    Effect.REPEATABLE,
+                    Group.WORK,
+                    Access.TOKEN,
+                    ReplyForm.JSON,
+                    "TXEND <id> <producer> <epoch> <outcome>",
+                    in ->
+                            new TransactionCommand.End(
+                                    TransactionalProducer.read(in), in.either("commit", "abort")),
+                    (it, out) -> it.producer().write(out).word(outcome(it.commits())));
+
+    static final VerbRow<TransactionCommand.Status> TXSTATE =
+            new VerbRow<>(
+                    TransactionCommand.Status.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.JSON,
+                    "TXSTATE <topic>",
+                    in -> new TransactionCommand.Status(in.name()),
+                    (it, out) -> {});
+
+    static final VerbRow<TransactionCommand.Call> TXCALL =
+            new VerbRow<>(
+                    TransactionCommand.Call.class,
+                    Effect.REPEATABLE,
+                    Group.WORK,
+                    Access.NODES,
+                    ReplyForm.JSON,
+                    "TXCALL <topic> <count> <entries>",
+                    in -> new TransactionCommand.Call(in.name(), in.entries()),
+                    (it, out) -> out.entries(it.entries()));
+
+    static final VerbRow<TransactionCommand.Mark> TXMARK =
+            new VerbRow<>(
+                    TransactionCommand.Mark.class,
+                    Effect.REPEATABLE,
+                    Group.REPLICATE,
+                    Access.NODES,
+                    ReplyForm.OK,
+                    "TXMARK <topic> <transaction> <outcome>",
+                    in ->
+                            new TransactionCommand.Mark(
+                                    in.name(), in.number(), in.either("commit", "abort")),
+                    (it, out) -> out.number(it.transaction()).word(outcome(it.commits())));
+
+    static final VerbRow<TransactionCommand.Unfinished> TXOPEN =
+            new VerbRow<>(
+                    TransactionCommand.Unfinished.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.NODES,
+                    ReplyForm.JSON,
+                    "TXOPEN <topic> <segment>",
+                    in -> new TransactionCommand.Unfinished(in.name(), in.integer()),
+                    (it, out) -> out.number(it.segment()));
+
+    private TransactionVerbs() {}
+
+    private static String outcome(boolean commits) {
+        return commits ? "commit" : "abort";
+    }
+}

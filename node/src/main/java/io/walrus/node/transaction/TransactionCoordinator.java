@@ -1,0 +1,282 @@
+package io.walrus.node.transaction;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.node.coordinator.Coordinator;
+import io.walrus.node.coordinator.StateLog;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.InTransaction;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.transaction.Holder.Result;
+import io.walrus.node.transaction.TransactionRecord.Decided;
+import io.walrus.node.transaction.TransactionRecord.Finished;
+import io.walrus.node.transaction.TransactionReport.State;
+import io.walrus.node.transaction.TransactionState.Unfinished;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Coordinates the transactions of one partition of the internal topic, for one term.
+ *
+ * <p>A transaction costs two writes here: one for its participants, and one for the decision. The
+ * markers follow the decision, and the record of their completion travels with a later write, since
+ * a successor may safely send them again.
+ *
+ * <p>Any thread may call. The lock guards the state, and keeps the log in the order of its changes.
+ */
+final class TransactionCoordinator implements Coordinator {
+
+    /** A waiting reply delays the later ones on its connection, so the sender soon asks again. */
+    private static final long WAIT_MILLIS_MAX = 250;
+
+    private static final int BYTES_PER_ITEM = 400;
+
+    private final TransactionState state;
+    private final TransactionRules rules;
+    private final StateLog log;
+    private final Markers markers;
+    private final Scheduler scheduler;
+    private final Runnable wake;
+
+    /** The decided transactions, each with the completion of its markers. */
+    private final Map<Long, Promise<Void>> finishing = new HashMap<>();
+
+    private final List<TransactionRecord> unwritten = new ArrayList<>();
+    private final List<Runnable> afterUnlock = new ArrayList<>();
+    private long pausedUntilNanos;
+
+    /** Changes with each commit and each term. */
+    private long commitMark;
+
+    /**
+     * @param wake asks for a {@link #tick}
+     */
+    TransactionCoordinator(
+            int index,
+            TransactionState state,
+            StateLog log,
+            Markers markers,
+            Scheduler scheduler,
+            LongSupplier clockMillis,
+            Runnable wake) {
+        this.state = state;
+        this.log = log;
+        this.markers = markers;
+        this.scheduler = scheduler;
+        this.wake = wake;
+        this.rules = new TransactionRules(index, state, clockMillis, scheduler::nanoTime);
+        this.pausedUntilNanos = scheduler.nanoTime();
+        this.commitMark = rules.nextNumber();
+    }
+
+    /** Sends a result or a refusal only once everything that it rests on is stored. */
+    Future<?> answer(CoordinatorRequest request) {
+        Future<?> result;
+        CompletionStage<Void> stored;
+        synchronized (this) {
+            try {
+                result = decide(request);
+            } catch (RefusedException refused) {
+                result = Future.failedFuture(refused);
+            }
+            stored = writeChanges() ? log.stored() : log.confirmed();
+        }
+        flush();
+        Future<?> decided = result;
+        return Future.fromCompletionStage(stored).compose(done -> decided);
+    }
+
+    private Future<?> decide(CoordinatorRequest request) {
+        if (request instanceof CoordinatorRequest.Join join) {
+            long number = rules.join(join);
+            return finished(state.unfinishedOf(join.producer().id())).map(number);
+        }
+        if (request instanceof CoordinatorRequest.End end) {
+            if (end.commits() && pausedUntilNanos - scheduler.nanoTime() > 0) {
+                throw Reason.CHANGED.refusal("commits are paused briefly for a backup; try again");
+            }
+            return Future.succeededFuture(rules.end(end));
+        }
+        if (request instanceof CoordinatorRequest.Latest latest) {
+            return Future.succeededFuture(rules.latest(latest.producer()));
+        }
+        if (request instanceof CoordinatorRequest.Await await) {
+            return finished(state.unfinishedOf(await.id())).map(true);
+        }
+        if (request instanceof CoordinatorRequest.Init init) {
+            return Future.succeededFuture(rules.init(init));
+        }
+        if (request instanceof CoordinatorRequest.Abort abort) {
+            return Future.succeededFuture(abort(abort.number()));
+        }
+        if (request instanceof CoordinatorRequest.Unknown among) {
+            return Future.succeededFuture(
+                    among.numbers().stream()
+                            .filter(number -> state.find(number).isEmpty())
+                            .toArray(Long[]::new));
+        }
+        if (request instanceof CoordinatorRequest.Pause pause) {
+            return pause(pause.millis());
+        }
+        return Future.succeededFuture(
+                describe((CoordinatorRequest.Describe) request).toArray(TransactionReport[]::new));
+    }
+
+    private State abort(long number) {
+        Optional<Unfinished> found = state.find(number);
+        found.filter(one -> one.state == State.OPEN)
+                .ifPresent(open -> rules.abort(open, Result.ABORTED_BY_OPERATOR));
+        return found.map(one -> one.state).orElse(State.EMPTY);
+    }
+
+    private Future<Long> pause(int millis) {
+        pausedUntilNanos = scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        return finished(
+                        state.unfinished().stream()
+                                .filter(one -> millis > 0 && one.state == State.COMMITTING)
+                                .toList())
+                .map(commitMark);
+    }
+
+    synchronized List<TransactionReport> describe(CoordinatorRequest.Describe wanted) {
+        return TransactionReports.of(state, wanted, scheduler.nanoTime());
+    }
+
+    /** Completes when those of the transactions that are decided have stored their markers. */
+    private Future<?> finished(List<Unfinished> some) {
+        var awaited = new ArrayList<Future<Void>>();
+        for (Unfinished one : some) {
+            Promise<Void> done = finishing.get(one.number());
+            if (done != null) {
+                awaited.add(done.future());
+            }
+        }
+        return awaited.isEmpty()
+                ? Future.succeededFuture()
+                : scheduler.within(
+                        WAIT_MILLIS_MAX,
+                        Future.all(awaited),
+                        () ->
+                                Reason.RECOVERING.refusal(
+                                        "an earlier transaction is still waiting for one of its participants; try again"));
+    }
+
+    /** Queues the changes as one entry, and returns whether there were any. */
+    private boolean writeChanges() {
+        List<TransactionRecord> changes = rules.takeChanges();
+        if (changes.isEmpty()) {
+            return false;
+        }
+        unwritten.addAll(changes);
+        CompletionStage<Void> stored = log.add(takeUnwritten());
+        for (TransactionRecord change : changes) {
+            if (change instanceof Decided decided) {
+                commitMark = decided.commits() ? decided.number() : commitMark;
+                finishAfter(stored, state.find(decided.number()).orElseThrow());
+            }
+        }
+        return true;
+    }
+
+    private Buffer takeUnwritten() {
+        Buffer entry = TransactionRecord.encode(unwritten);
+        unwritten.clear();
+        return entry;
+    }
+
+    private void finishAfter(CompletionStage<Void> decision, Unfinished transaction) {
+        Promise<Void> done = Promise.promise();
+        finishing.put(transaction.number(), done);
+        var marker =
+                new InTransaction.Marker(
+                        transaction.number(), transaction.state == State.COMMITTING);
+        List<Participant> participants = List.copyOf(transaction.participants.values());
+        afterUnlock.add(
+                () ->
+                        Future.fromCompletionStage(decision)
+                                .compose(
+                                        stored ->
+                                                markers.send(
+                                                        marker,
+                                                        participants,
+                                                        log.ended().toCompletableFuture()::isDone))
+                                .onSuccess(
+                                        sent -> {
+                                            forget(marker.transaction());
+                                            wake.run();
+                                            done.complete();
+                                        }));
+    }
+
+    private synchronized void forget(long number) {
+        var finished = new Finished(number);
+        finishing.remove(number);
+        state.apply(finished);
+        unwritten.add(finished);
+    }
+
+    private void flush() {
+        List<Runnable> due;
+        synchronized (this) {
+            due = List.copyOf(afterUnlock);
+            afterUnlock.clear();
+        }
+        due.forEach(Runnable::run);
+        log.flush();
+    }
+
+    /** The loaded decisions are final, so their markers follow with the first tick or request. */
+    @Override
+    public synchronized List<Buffer> snapshot() {
+        state.unfinished().stream()
+                .filter(one -> one.state != State.OPEN)
+                .forEach(one -> finishAfter(CompletableFuture.completedStage(null), one));
+        return state.snapshot().stream()
+                .map(one -> TransactionRecord.encode(List.of(one)))
+                .toList();
+    }
+
+    @Override
+    public long tick() {
+        long nextMillis = abortExpired();
+        flush();
+        return nextMillis;
+    }
+
+    /** Returns the time until the next timeout. */
+    private synchronized long abortExpired() {
+        long nextMillis = IDLE;
+        for (Unfinished one : state.unfinished()) {
+            long leftMillis = one.begun.timeoutMillis() - one.ageMillis(scheduler.nanoTime());
+            if (one.state == State.OPEN && leftMillis > 0) {
+                nextMillis = Math.min(nextMillis, leftMillis);
+            } else if (one.state == State.OPEN) {
+                rules.abort(one, Result.TIMED_OUT);
+                writeChanges();
+            }
+        }
+        if (!unwritten.isEmpty()) {
+            log.add(takeUnwritten());
+        }
+        return nextMillis;
+    }
+
+    @Override
+    public boolean wantsRollover() {
+        return false;
+    }
+
+    @Override
+    public synchronized long stateBytes() {
+        return (long) BYTES_PER_ITEM * (state.holders().size() + state.participantCount());
+    }
+}

@@ -1,0 +1,80 @@
+package io.walrus.node.transaction;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.node.participant.TransactionJson;
+import io.walrus.protocol.TransactionalProducer;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * One change to a {@link TransactionState}. An entry of the coordinator's log has the format
+ * version 1 as its first byte, and then a JSON array of changes that take effect together.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, include = JsonTypeInfo.As.WRAPPER_OBJECT)
+@JsonSubTypes({
+    @JsonSubTypes.Type(value = Holder.class, name = "holder"),
+    @JsonSubTypes.Type(value = TransactionRecord.Forgotten.class, name = "forgotten"),
+    @JsonSubTypes.Type(value = TransactionRecord.Begun.class, name = "begun"),
+    @JsonSubTypes.Type(value = TransactionRecord.Joined.class, name = "joined"),
+    @JsonSubTypes.Type(value = TransactionRecord.Decided.class, name = "decided"),
+    @JsonSubTypes.Type(value = TransactionRecord.Finished.class, name = "finished"),
+    @JsonSubTypes.Type(value = TransactionRecord.SnapshotEnd.class, name = "snapshot_end")
+})
+sealed interface TransactionRecord
+        permits Holder,
+                TransactionRecord.Forgotten,
+                TransactionRecord.Begun,
+                TransactionRecord.Joined,
+                TransactionRecord.Decided,
+                TransactionRecord.Finished,
+                TransactionRecord.SnapshotEnd {
+
+    byte VERSION = 1;
+
+    /** Keeps each request and each entry far below the size of a frame. */
+    int PARTICIPANTS_AT_ONCE_MAX = 64;
+
+    record Forgotten(String id) implements TransactionRecord {}
+
+    record Begun(long number, TransactionalProducer producer, long startMillis, int timeoutMillis)
+            implements TransactionRecord {}
+
+    record Joined(long number, List<Participant> participants) implements TransactionRecord {}
+
+    record Decided(long number, boolean commits) implements TransactionRecord {}
+
+    /** All participants have stored their markers. */
+    record Finished(long number) implements TransactionRecord {}
+
+    record SnapshotEnd(long lastNumber) implements TransactionRecord {}
+
+    static Buffer encode(List<TransactionRecord> changes) {
+        return Buffer.buffer()
+                .appendByte(VERSION)
+                .appendBuffer(TransactionJson.encode(changes.toArray(TransactionRecord[]::new)));
+    }
+
+    static List<TransactionRecord> decode(Buffer entry) {
+        if (entry.getByte(0) != VERSION) {
+            throw new IllegalArgumentException(
+                    "expected the state of transactions in format %d, found %d; it was written by a newer release"
+                            .formatted(VERSION, entry.getByte(0)));
+        }
+        return List.of(
+                TransactionJson.decode(entry.slice(1, entry.length()), TransactionRecord[].class));
+    }
+
+    /** Divides participants into lists that each fit one entry. */
+    static List<List<Participant>> inParts(List<Participant> all) {
+        return IntStream.iterate(
+                        0, from -> from < all.size(), from -> from + PARTICIPANTS_AT_ONCE_MAX)
+                .mapToObj(
+                        from ->
+                                all.subList(
+                                        from,
+                                        Math.min(all.size(), from + PARTICIPANTS_AT_ONCE_MAX)))
+                .toList();
+    }
+}

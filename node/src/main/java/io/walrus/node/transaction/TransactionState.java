@@ -1,0 +1,181 @@
+package io.walrus.node.transaction;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.node.coordinator.StateMachine;
+import io.walrus.node.transaction.TransactionRecord.Begun;
+import io.walrus.node.transaction.TransactionRecord.Decided;
+import io.walrus.node.transaction.TransactionRecord.Finished;
+import io.walrus.node.transaction.TransactionRecord.Forgotten;
+import io.walrus.node.transaction.TransactionRecord.Joined;
+import io.walrus.node.transaction.TransactionRecord.SnapshotEnd;
+import io.walrus.node.transaction.TransactionReport.State;
+import io.walrus.protocol.TransactionalProducer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The ids and unfinished transactions of one coordinator, as its records leave them. Not
+ * thread-safe.
+ */
+final class TransactionState implements StateMachine.Replay<TransactionState> {
+
+    /** A transaction that is open, or whose markers are not all stored. */
+    static final class Unfinished {
+        final Begun begun;
+
+        /** By {@link Participant#key}. */
+        final Map<Participant, Participant> participants = new LinkedHashMap<>();
+
+        State state = State.OPEN;
+
+        /** When it began, on this node's monotonic clock. This is not stored. */
+        long startNanos;
+
+        Unfinished(Begun begun) {
+            this.begun = begun;
+        }
+
+        long number() {
+            return begun.number();
+        }
+
+        String id() {
+            return begun.producer().id();
+        }
+
+        long ageMillis(long nowNanos) {
+            return TimeUnit.NANOSECONDS.toMillis(nowNanos - startNanos);
+        }
+
+        boolean includes(Participant wanted) {
+            Participant known = participants.get(wanted.key());
+            return known != null && known.furthest(wanted).equals(known);
+        }
+    }
+
+    /** The one that has been idle the longest comes first. */
+    private final Map<String, Holder> holders = new LinkedHashMap<>();
+
+    private final Map<Long, Unfinished> byNumber = new LinkedHashMap<>();
+    private final Map<String, List<Unfinished>> byId = new HashMap<>();
+    private int participantCount;
+    private long lastNumber;
+    private boolean isComplete;
+
+    @Override
+    public void add(Buffer record) {
+        TransactionRecord.decode(record).forEach(this::apply);
+    }
+
+    @Override
+    public Optional<TransactionState> state() {
+        return isComplete ? Optional.of(this) : Optional.empty();
+    }
+
+    void apply(TransactionRecord change) {
+        if (change instanceof Holder holder) {
+            holders.remove(holder.producer().id());
+            holders.put(holder.producer().id(), holder);
+        } else if (change instanceof Forgotten forgotten) {
+            holders.remove(forgotten.id());
+        } else if (change instanceof Begun begun) {
+            begin(new Unfinished(begun));
+        } else if (change instanceof Joined joined) {
+            join(find(joined.number()).orElseThrow(), joined.participants());
+        } else if (change instanceof Decided decided) {
+            find(decided.number()).orElseThrow().state =
+                    decided.commits() ? State.COMMITTING : State.ABORTING;
+        } else if (change instanceof Finished finished) {
+            find(finished.number()).ifPresent(this::remove);
+        } else {
+            lastNumber = Math.max(lastNumber, ((SnapshotEnd) change).lastNumber());
+            isComplete = true;
+        }
+    }
+
+    private void begin(Unfinished added) {
+        byNumber.put(added.number(), added);
+        byId.computeIfAbsent(added.id(), id -> new ArrayList<>()).add(added);
+        lastNumber = Math.max(lastNumber, added.number());
+    }
+
+    private void join(Unfinished transaction, List<Participant> added) {
+        participantCount -= transaction.participants.size();
+        added.forEach(one -> transaction.participants.merge(one.key(), one, Participant::furthest));
+        participantCount += transaction.participants.size();
+    }
+
+    private void remove(Unfinished finished) {
+        byNumber.remove(finished.number());
+        participantCount -= finished.participants.size();
+        byId.computeIfPresent(
+                finished.id(), (id, all) -> all.remove(finished) && all.isEmpty() ? null : all);
+    }
+
+    /** Returns the records that rebuild this state. */
+    List<TransactionRecord> snapshot() {
+        var records = new ArrayList<TransactionRecord>(holders.values());
+        for (Unfinished one : byNumber.values()) {
+            records.add(one.begun);
+            TransactionRecord.inParts(List.copyOf(one.participants.values()))
+                    .forEach(part -> records.add(new Joined(one.number(), part)));
+            if (one.state != State.OPEN) {
+                records.add(new Decided(one.number(), one.state == State.COMMITTING));
+            }
+        }
+        records.add(new SnapshotEnd(lastNumber));
+        return records;
+    }
+
+    /**
+     * Returns a new number, whose remainder identifies the coordinator. Numbers follow the clock,
+     * so they also differ from those in a restored backup or a lost state.
+     */
+    long nextNumber(int coordinator, long nowMillis) {
+        long floor = Math.max(lastNumber, nowMillis * 1_000);
+        lastNumber =
+                (floor / Transactions.COORDINATORS + 1) * Transactions.COORDINATORS + coordinator;
+        return lastNumber;
+    }
+
+    Optional<Holder> holder(String id) {
+        return Optional.ofNullable(holders.get(id));
+    }
+
+    Collection<Holder> holders() {
+        return holders.values();
+    }
+
+    Optional<Unfinished> find(long number) {
+        return Optional.ofNullable(byNumber.get(number));
+    }
+
+    /** Oldest first. */
+    Collection<Unfinished> unfinished() {
+        return byNumber.values();
+    }
+
+    /** Oldest first; only the last one can be open. */
+    List<Unfinished> unfinishedOf(String id) {
+        return byId.getOrDefault(id, List.of());
+    }
+
+    Optional<Unfinished> openOf(TransactionalProducer producer) {
+        for (Unfinished one : unfinishedOf(producer.id())) {
+            if (one.state == State.OPEN && one.begun.producer().equals(producer)) {
+                return Optional.of(one);
+            }
+        }
+        return Optional.empty();
+    }
+
+    int participantCount() {
+        return participantCount;
+    }
+}

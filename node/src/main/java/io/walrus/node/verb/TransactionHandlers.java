@@ -1,0 +1,116 @@
+package io.walrus.node.verb;
+
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.append.PartitionTransactions;
+import io.walrus.node.cursor.NamedCursors;
+import io.walrus.node.participant.Participants;
+import io.walrus.node.participant.PartitionStatus;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.storage.InTransaction;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.transaction.Participant;
+import io.walrus.node.transaction.Transactions;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TransactionCommand;
+import io.walrus.protocol.TransactionalProducer;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Answers the verbs of transactions, other than appends and acknowledgements. Any thread may call;
+ * nothing blocks.
+ */
+public final class TransactionHandlers {
+
+    /** TXEND waits this long for the markers, so that its sender can read what it has committed. */
+    private static final long MARKERS_MILLIS_MAX = 1_000;
+
+    private final Transactions transactions;
+    private final Participants participants;
+    private final PartitionTransactions partitions;
+    private final DataPlane plane;
+    private final Scheduler scheduler;
+
+    public TransactionHandlers(
+            Transactions transactions,
+            Participants participants,
+            PartitionTransactions partitions,
+            DataPlane plane,
+            Scheduler scheduler) {
+        this.transactions = transactions;
+        this.participants = participants;
+        this.partitions = partitions;
+        this.plane = plane;
+        this.scheduler = scheduler;
+    }
+
+    Future<Reply> init(TransactionCommand.Init init) {
+        return transactions
+                .init(init.id(), init.timeoutMillis(), null)
+                .map(TransactionHandlers::replyOf);
+    }
+
+    Future<Reply> end(TransactionCommand.End end) {
+        return transactions
+                .end(end.producer(), end.commits())
+                .compose(
+                        next ->
+                                scheduler
+                                        .within(
+                                                MARKERS_MILLIS_MAX,
+                                                transactions.awaitMarkers(end.id()),
+                                                TimeoutException::new)
+                                        .otherwiseEmpty()
+                                        .map(replyOf(next)));
+    }
+
+    /** Everything that could refuse the move is checked now, since the commit cannot fail. */
+    Future<Void> commitCursor(
+            NamedCursors cursors, TopicMetadata topic, TransactionCommand.CommitCursor commit) {
+        StoredTopic partition = StoredTopic.of(topic);
+        var place = new CursorPosition(commit.segment(), commit.offset());
+        return plane.offsetOf(
+                        partition,
+                        place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place)
+                .compose(
+                        offset ->
+                                cursors.prepareCommit(topic, commit.name(), place)
+                                        .map(
+                                                new Participant(
+                                                        partition,
+                                                        new Participant.Cursor(
+                                                                commit.name(), offset))))
+                .compose(cursor -> transactions.join(commit.producer(), List.of(cursor)));
+    }
+
+    Future<PartitionStatus> status(TopicMetadata topic) {
+        return Future.fromCompletionStage(partitions.status(topic));
+    }
+
+    Future<Reply> call(TopicMetadata topic, TransactionCommand.Call call) {
+        return transactions.answer(topic, call);
+    }
+
+    Future<Void> mark(TopicMetadata topic, TransactionCommand.Mark mark) {
+        return Future.fromCompletionStage(
+                        participants.end(
+                                topic,
+                                new InTransaction.Marker(mark.transaction(), mark.commits())))
+                .mapEmpty();
+    }
+
+    CompletionStage<Reply> unfinished(TopicMetadata topic, TransactionCommand.Unfinished wanted) {
+        return partitions.unfinishedIn(topic, wanted.segment());
+    }
+
+    private static Reply replyOf(TransactionalProducer producer) {
+        return new Reply.Json(
+                JsonObject.of("producer", producer.producerId(), "epoch", producer.epoch())
+                        .encode());
+    }
+}
