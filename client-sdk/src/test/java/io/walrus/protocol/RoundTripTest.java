@@ -217,6 +217,13 @@ class RoundTripTest {
                                         name,
                                         Map.of("cleanup.policy", "compact", "segment.ms", ""))),
                 topic.map(UsageCommand::new),
+                Combinators.combine(
+                                topic,
+                                Arbitraries.of("id", "a b+é%/\n"),
+                                segment,
+                                offset,
+                                Arbitraries.of(true, false))
+                        .flatAs(RoundTripTest::ofTransactions),
                 Combinators.combine(topic, segment, offset, offset, offset)
                         .as(TimestampCommand::new),
                 topic.map(RecordCommand.Commits::new),
@@ -391,5 +398,21 @@ class RoundTripTest {
 
     private static Arbitrary<Buffer> payload() {
         return Arbitraries.bytes().array(byte[].class).ofMaxSize(200).map(Buffer::buffer);
+    }
+
+    private static Arbitrary<Command> ofTransactions(
+            String topic, String id, int segment, long number, boolean flag) {
+        var producer = new TransactionalProducer(id, number, segment % Short.MAX_VALUE);
+        List<Buffer> records = List.of(RecordFormat.encode(TopicRecord.of("key", id)));
+        return Arbitraries.of(
+                new TransactionCommand.Init(id, 1_000),
+                new TransactionCommand.AppendRecords(
+                        topic, segment, producer, flag, segment, records),
+                new TransactionCommand.CommitCursor(topic, "name", segment, number, producer),
+                new TransactionCommand.End(producer, flag),
+                new TransactionCommand.Status(topic),
+                new TransactionCommand.Call(topic, records),
+                new TransactionCommand.Mark(topic, number, flag),
+                new TransactionCommand.Unfinished(topic, segment));
     }
 }

@@ -10,11 +10,7 @@ import io.walrus.metadata.CompactionCommand.Input;
 import io.walrus.metadata.CompactionCommand.PublishCompacted;
 import io.walrus.metadata.MetadataCommand.ChangeReplica;
 import io.walrus.metadata.MetadataCommand.Placement;
-import io.walrus.metadata.codec.MetadataCodec;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -99,9 +95,9 @@ final class CompactionCommandsTest {
     void formatsOfCompactionStayTheSame() throws IOException {
         roll(3);
         long id = topic().id();
-        var codec = new MetadataCodec();
-        var lines = new ArrayList<String>();
-        for (MetadataCommand command :
+        GoldenCommands.assertMatch(
+                "compaction-level-9.jsonl",
+                state,
                 List.of(
                         new BeginCompaction(TOPIC, id, 1),
                         merge(1, 2),
@@ -109,20 +105,7 @@ final class CompactionCommandsTest {
                                 1, new ChangeReplica(FIRST, id, new Replica(2, "s2"), true)),
                         new BeginRenumbering(TOPIC, id, 1),
                         new EndCompaction(
-                                TOPIC, id, 1, 2 * COUNT, 5_000, List.of(new InUse(1, 2))))) {
-            var proposal = new Proposal(new ProposalId(1, "s1", lines.size() + 1), command);
-            byte[] encoded = codec.encodeProposal(proposal);
-            assertThat(codec.decodeProposal(encoded)).isEqualTo(proposal);
-            lines.add(new String(encoded, StandardCharsets.UTF_8));
-            applied(command);
-        }
-        assertThat(codec.decodeState(codec.encodeState(state))).isEqualTo(state);
-        lines.add(new String(codec.encodeState(state), StandardCharsets.UTF_8));
-        try (InputStream golden =
-                getClass().getResourceAsStream("/format-1/compaction-level-9.jsonl")) {
-            assertThat(new String(golden.readAllBytes(), StandardCharsets.UTF_8).lines())
-                    .containsExactlyElementsOf(lines);
-        }
+                                TOPIC, id, 1, 2 * COUNT, 5_000, List.of(new InUse(1, 2)))));
     }
 
     private void roll(int segments) {

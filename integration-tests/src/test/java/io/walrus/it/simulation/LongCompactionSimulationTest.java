@@ -2,10 +2,8 @@ package io.walrus.it.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
@@ -36,17 +34,12 @@ final class LongCompactionSimulationTest {
                 time,
                 3,
                 script -> {
-                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
-                    script.clients.insist(
-                            new ConfigCommand(
-                                    TOPIC,
-                                    Map.of(
-                                            "cleanup.policy",
-                                            "compact",
-                                            "max.compaction.lag.ms",
-                                            "1000",
-                                            "delete.retention.ms",
-                                            String.valueOf(TOMBSTONE_MILLIS))));
+                    script.compact(
+                            Map.of(
+                                    "max.compaction.lag.ms",
+                                    "1000",
+                                    "delete.retention.ms",
+                                    String.valueOf(TOMBSTONE_MILLIS)));
                     for (int round = 0; round < ROUNDS; round++) {
                         for (int i = 0; i < SEGMENTS_PER_ROUND; i++) {
                             writeSegment(script, round * SEGMENTS_PER_ROUND + i);

@@ -15,6 +15,7 @@ import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -97,11 +98,15 @@ final class Script {
 
     /** Upgrades the cluster, and has the topic compacted within a second of each append. */
     void compact() {
+        compact(Map.of("max.compaction.lag.ms", "1000"));
+    }
+
+    /** Upgrades the cluster, and has the topic compacted with these settings. */
+    void compact(Map<String, String> settings) {
+        var all = new HashMap<>(Map.of("cleanup.policy", "compact"));
+        all.putAll(settings);
         cluster.levels.upgrade(FeatureLevel.RECOVERY);
-        clients.insist(
-                new ConfigCommand(
-                        TOPIC,
-                        Map.of("cleanup.policy", "compact", "max.compaction.lag.ms", "1000")));
+        clients.insist(new ConfigCommand(TOPIC, all));
     }
 
     SegmentMetadata segment(int number) {

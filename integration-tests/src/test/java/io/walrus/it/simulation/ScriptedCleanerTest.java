@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
@@ -13,7 +12,6 @@ import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
@@ -22,7 +20,6 @@ import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -225,14 +222,12 @@ final class ScriptedCleanerTest {
     }
 
     private void run(Map<String, String> settings, Consumer<Script> steps) {
-        var all = new HashMap<>(Map.of("cleanup.policy", "compact"));
-        all.putAll(settings);
+
         Script.run(
                 time,
                 3,
                 script -> {
-                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
-                    script.clients.insist(new ConfigCommand(TOPIC, all));
+                    script.compact(settings);
                     time.runFor(500);
                     steps.accept(script);
                 });

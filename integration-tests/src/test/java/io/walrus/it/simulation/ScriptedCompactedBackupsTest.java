@@ -295,14 +295,10 @@ final class ScriptedCompactedBackupsTest {
                 time,
                 3,
                 script -> {
-                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
-                    script.clients.insist(
-                            new ConfigCommand(
-                                    TOPIC,
-                                    Map.of(
-                                            "cleanup.policy", "compact",
-                                            "max.compaction.lag.ms", "1000",
-                                            "delete.retention.ms", "40000")));
+                    script.compact(
+                            Map.of(
+                                    "max.compaction.lag.ms", "1000",
+                                    "delete.retention.ms", "40000"));
                     time.runFor(500);
                     steps.accept(script);
                 });

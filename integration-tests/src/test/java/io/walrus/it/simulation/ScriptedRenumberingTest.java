@@ -6,10 +6,8 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CompactionCommand.BeginCompaction;
 import io.walrus.metadata.CompactionCommand.BeginRenumbering;
-import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.RecordCommand;
@@ -102,15 +100,7 @@ final class ScriptedRenumberingTest {
                 time,
                 3,
                 script -> {
-                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
-                    script.clients.insist(
-                            new ConfigCommand(
-                                    TOPIC,
-                                    Map.of(
-                                            "cleanup.policy",
-                                            "compact",
-                                            "max.compaction.lag.ms",
-                                            "1000")));
+                    script.compact(Map.of("max.compaction.lag.ms", "1000"));
                     steps.accept(script);
                 });
     }
