@@ -17,7 +17,8 @@ public sealed interface BackupCommand extends Command.OfBackups {
      * 2,000 {@code partitions} with a higher id, in order. Internal topics are included and marked
      * {@code internal}. {@code restoring} is the id of the backup whose restore of the whole
      * cluster is unfinished, if any. {@code restoring_topics} is null, or has the {@code backup},
-     * {@code topics} and {@code first_id} of an unfinished restore of single topics.
+     * {@code topics} and {@code first_id} of an unfinished restore of single topics. The {@code
+     * cluster} has {@code transactions} set to true once it has transaction coordinators.
      *
      * @param afterId the last id of the previous reply, or 0
      */
@@ -34,8 +35,8 @@ public sealed interface BackupCommand extends Command.OfBackups {
      * and no cursor is beyond these counts. A segment that is {@code lost} may also be {@code
      * given_up} and {@code skipped}, and have the time of its last entry in {@code newest_millis}.
      *
-     * <p>A partition with a compacted segment is refused as {@code UNSUPPORTED}; see {@link
-     * SnapshotCompacted}.
+     * <p>A partition with a compacted segment, and any partition of a cluster that uses
+     * transactions, is refused as {@code UNSUPPORTED}; see {@link SnapshotExtended}.
      */
     record Snapshot(String topic) implements BackupCommand, Command.OnRecords {
         public Snapshot {
@@ -44,15 +45,19 @@ public sealed interface BackupCommand extends Command.OfBackups {
     }
 
     /**
-     * Like {@link Snapshot}, for a client that can back up compacted segments.
+     * Like {@link Snapshot}, for a client that can back up compacted segments and transactions.
      *
      * <p>The partition may have a {@code compaction} with the {@code generation} of its latest pass
      * and its {@code cleaned_offset}. A segment may be {@code compacted}, with its {@code
      * generation}, {@code records}, {@code tombstones}, {@code parts} and {@code size}. Its {@code
      * count} then includes the holes, and the next segment's number may be higher by more than one.
+     *
+     * <p>A partition that has had transactions has {@code transactions}, in which {@code aborted}
+     * lists {@code [transaction, firstSegment, endSegment]} for those that are aborted or open. A
+     * transaction that is not listed, and has no marker in the segment of a record, is committed.
      */
-    record SnapshotCompacted(String topic) implements BackupCommand, Command.OnRecords {
-        public SnapshotCompacted {
+    record SnapshotExtended(String topic) implements BackupCommand, Command.OnRecords {
+        public SnapshotExtended {
             TopicName.check(topic);
         }
     }
@@ -60,6 +65,10 @@ public sealed interface BackupCommand extends Command.OfBackups {
     /**
      * Keeps all nodes from starting to compact a partition, so that a backup can finish. A pass
      * that has begun continues. The pause is not stored, and a node that is down misses it.
+     *
+     * <p>For the internal topic of the transaction coordinators, it holds back all commits instead,
+     * and waits until the earlier ones have taken effect. The reply then has a {@code mark}. If two
+     * marks are equal, nothing was committed between them.
      *
      * @param millis how long the pause lasts from now on, up to ten minutes; 0 ends it
      */
@@ -142,8 +151,9 @@ public sealed interface BackupCommand extends Command.OfBackups {
      * <p>The payload is a JSON object with the id of the {@code backup} and the {@code step}. The
      * reply is {@code OK}.
      *
-     * <p>Both forms of {@code begin} have {@code compacted} set to true if a partition is, and are
-     * then refused below feature level 9. These are the steps:
+     * <p>Both forms of {@code begin} have {@code compacted} set to true if a partition is, and
+     * {@code transactions} if the backup may have any. They are then refused below feature level 9.
+     * These are the steps:
      *
      * <ul>
      *   <li>{@code begin}: Starts or resumes a restore. Fails if the cluster has topics. Further

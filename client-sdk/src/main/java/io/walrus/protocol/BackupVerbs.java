@@ -29,15 +29,15 @@ final class BackupVerbs {
                     in -> new BackupCommand.Snapshot(in.name()),
                     (snapshot, out) -> {});
 
-    static final VerbRow<BackupCommand.SnapshotCompacted> SNAPX =
+    static final VerbRow<BackupCommand.SnapshotExtended> SNAPX =
             new VerbRow<>(
-                    BackupCommand.SnapshotCompacted.class,
+                    BackupCommand.SnapshotExtended.class,
                     Effect.NONE,
                     Group.READ_ONLY,
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "SNAPX <topic>",
-                    in -> new BackupCommand.SnapshotCompacted(in.name()),
+                    in -> new BackupCommand.SnapshotExtended(in.name()),
                     (snapshot, out) -> {});
 
     static final VerbRow<BackupCommand.Pause> PAUSE =
@@ -46,7 +46,7 @@ final class BackupVerbs {
                     Effect.REPEATABLE,
                     Group.REPLICATE,
                     Access.ADMIN_ON_ALL,
-                    ReplyForm.OK,
+                    ReplyForm.JSON,
                     "PAUSE <topic> <millis>",
                     in -> new BackupCommand.Pause(in.name(), in.integer()),
                     (pause, out) -> out.number(pause.millis()));

@@ -233,7 +233,7 @@ class RoundTripTest {
                 small.map(count -> new LossCommand.GiveUp(LossCommand.ALL, count)),
                 topic.map(BackupCommand.Snapshot::new),
                 Combinators.combine(topic, segment, offset, small).as(BackupCommand.Dump::new),
-                topic.map(BackupCommand.SnapshotCompacted::new),
+                topic.map(BackupCommand.SnapshotExtended::new),
                 topic.map(name -> new BackupCommand.Pause(name, 60_000)),
                 Combinators.combine(topic, segment, offset, small)
                         .as(BackupCommand.Dump::new)

@@ -109,6 +109,7 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
         @Override
         public int featureLevel() {
             return partition.compaction().isEmpty()
+                            && partition.transactions().isEmpty()
                             && partition.segments().stream()
                                     .allMatch(
                                             one -> one.loss() == Loss.NONE && one.generation() == 0)

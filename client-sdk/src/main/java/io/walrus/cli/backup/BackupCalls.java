@@ -143,6 +143,26 @@ final class BackupCalls implements AutoCloseable {
         throw ServerConnection.refused(err);
     }
 
+    /** Makes one attempt, and returns any failure as an error. */
+    Reply askOnce(Command command) {
+        Reply reply =
+                ServerConnection.await(
+                        link.send(command)
+                                .otherwise(
+                                        failure ->
+                                                new Reply.Err(
+                                                        ErrorCode.UNKNOWN,
+                                                        String.valueOf(failure.getMessage()))));
+        if (reply instanceof Reply.Err) {
+            wasInterrupted = true;
+        }
+        return reply;
+    }
+
+    void sleep(long millis) {
+        ServerConnection.await(link.pause(millis));
+    }
+
     /** A cluster that stops answering during a run fails it with the exit code of a refusal. */
     private static Future<Reply> asTimeout(Throwable failure) {
         return failure instanceof WalrusClientException known

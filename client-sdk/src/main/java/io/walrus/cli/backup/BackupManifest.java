@@ -252,6 +252,18 @@ record BackupManifest(
         return INTERNAL.matcher(partition).matches();
     }
 
+    /** Whether a cluster has transaction coordinators, given its settings from CATALOG. */
+    static boolean hasTransactions(JsonObject cluster) {
+        return cluster.getBoolean("transactions", false);
+    }
+
+    /** Whether entries or the state of groups may be in the formats of transactions. */
+    boolean hasTransactions() {
+        return hasTransactions(cluster)
+                || partitions.stream()
+                        .anyMatch(part -> part.snapshot().containsKey("transactions"));
+    }
+
     String clusterId() {
         return cluster.getString("id");
     }

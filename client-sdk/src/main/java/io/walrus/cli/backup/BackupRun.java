@@ -15,10 +15,10 @@ import java.io.PrintStream;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -37,6 +37,10 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * its segments. Mixing two views could lose a key whose newer value is beyond the end, or keep a
  * value whose tombstone has gone. If a compaction replaces a segment first, the run takes a new
  * view, and pauses the partition's compaction until it has copied the rest.
+ *
+ * <p>If the cluster uses transactions, the run then takes all snapshots again during one {@link
+ * CommitPause}, and copies what was added. This comes last, so that little can be removed before it
+ * is copied, and so that a run which cannot read a partition delays no commit.
  *
  * <p>A topic that is deleted during the run is left out, and one that is created may be left to the
  * next run.
@@ -120,6 +124,9 @@ final class BackupRun {
         try {
             copyAll(true);
             copyAll(false);
+            if (BackupManifest.hasTransactions(cluster())) {
+                copyWholeTransactions();
+            }
             dropIncompleteTopics();
             if (needsRepair) {
                 repairEarlierSnapshots();
@@ -234,22 +241,93 @@ final class BackupRun {
 
     /** Takes all snapshots first, so that they are close together in time. */
     private void copyAll(boolean internal) throws IOException {
-        List<JsonObject> listed =
-                calls.partitions().stream()
-                        .filter(one -> one.getBoolean("internal") == internal)
-                        .toList();
-        calls.forEach(listed, one -> snapshot(one.getString("name"), one.getLong("id")));
+        snapshotAll(internal);
         List<Part> found =
-                listed.stream()
-                        .map(one -> parts.get(one.getLong("id")))
-                        .filter(Objects::nonNull)
+                parts.values().stream().filter(part -> part.isInternal() == internal).toList();
+        try (var progress = progressOf(internal ? "groups" : "topics", found)) {
+            calls.forEach(
+                    found,
+                    part -> {
+                        copy(part, progress);
+                        source.resumeCompaction(part);
+                    });
+        }
+    }
+
+    /**
+     * Extends the copy to a moment between two commits. A partition that needs a new snapshot is
+     * past that moment, so all of them then get another round, with less to copy.
+     */
+    private void copyWholeTransactions() throws IOException {
+        var pause = new CommitPause(calls);
+        for (int rounds = 1; ; rounds++) {
+            pause.during(
+                    () -> {
+                        snapshotAll(true);
+                        snapshotAll(false);
+                    });
+            Optional<Part> overtaken = copyRest();
+            if (overtaken.isEmpty()) {
+                break;
+            }
+            if (rounds == SNAPSHOTS_MAX) {
+                throw removedTooFast(overtaken.get());
+            }
+            calls.forEach(
+                    parts.values().stream().filter(Part::isCompacted).toList(),
+                    source::pauseCompaction);
+        }
+        calls.forEach(List.copyOf(parts.values()), source::resumeCompaction);
+    }
+
+    /**
+     * Returns a partition that needed a new snapshot, if any. Groups come first, because their
+     * segments are removed the soonest.
+     */
+    private Optional<Part> copyRest() throws IOException {
+        List<Part> captured =
+                parts.values().stream()
+                        .sorted(Comparator.comparing(part -> !part.isInternal()))
                         .toList();
+        try (var progress = progressOf("transactions", captured)) {
+            calls.forEach(captured, part -> copy(part, progress));
+        }
+        return captured.stream()
+                .filter(part -> !part.equals(parts.getOrDefault(part.id(), part)))
+                .findFirst();
+    }
+
+    private Progress progressOf(String label, List<Part> copied) {
         long total =
-                found.stream()
+                copied.stream()
                         .mapToLong(part -> part.segments().stream().mapToLong(part::missing).sum())
                         .sum();
-        try (var progress = Progress.ofEntries(streams, internal ? "groups" : "topics", total)) {
-            calls.forEach(found, part -> copy(part, progress));
+        return Progress.ofEntries(streams, label, total);
+    }
+
+    /** Since an earlier call, topics may have been deleted, and created again. */
+    private void snapshotAll(boolean internal) throws IOException {
+        var names = new TreeMap<Long, String>();
+        for (JsonObject one : calls.partitions()) {
+            String name = one.getString("name");
+            if (one.getBoolean("internal") == internal
+                    && !Partition.of(name).topic().equals(CommitPause.TRANSACTIONS_TOPIC)) {
+                names.put(one.getLong("id"), name);
+            }
+        }
+        for (Part part : List.copyOf(parts.values())) {
+            if (part.isInternal() == internal && !names.containsKey(part.id())) {
+                dropDeleted(part.name(), part.id());
+            }
+        }
+        names.values().forEach(name -> deleted.remove(Partition.of(name).topic()));
+        calls.forEach(List.copyOf(names.entrySet()), one -> snapshot(one.getValue(), one.getKey()));
+    }
+
+    private void dropDeleted(String name, long id) {
+        parts.remove(id);
+        if (!BackupManifest.isInternal(name)) {
+            deleted.add(Partition.of(name).topic());
         }
     }
 
@@ -258,10 +336,7 @@ final class BackupRun {
         Part copied = parts.get(id);
         Optional<JsonObject> state = source.snapshot(name, id);
         if (state.isEmpty()) {
-            parts.remove(id);
-            if (!BackupManifest.isInternal(name)) {
-                deleted.add(Partition.of(name).topic());
-            }
+            dropDeleted(name, id);
             return;
         }
         var part = new Part(state.get(), new TreeMap<>());
@@ -320,16 +395,19 @@ final class BackupRun {
                     part.pass() == overtaken.pass()
                             && part.passProgress() > overtaken.passProgress();
             if (!isSamePass && attempts++ == SNAPSHOTS_MAX) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
-                        "the segments of %s are removed faster than they can be copied; let the topic keep more, and run the backup again"
-                                .formatted(part.name()));
+                throw removedTooFast(part);
             }
             if (part.isCompacted()) {
                 source.pauseCompaction(part);
             }
         }
-        source.resumeCompaction(first);
+    }
+
+    private static CliFailure removedTooFast(Part part) {
+        return new CliFailure(
+                ExitCode.REFUSED,
+                "the segments of %s are removed faster than they can be copied; let the topic keep more, and run the backup again"
+                        .formatted(part.name()));
     }
 
     /** Returns false if the partition or one of its segments no longer exists. */

@@ -45,6 +45,9 @@ final class BackupSource {
 
     private volatile boolean hasDigests = true;
 
+    /** Only a cluster in which every node knows SNAPX refuses SNAPSHOT. */
+    private volatile boolean needsExtended;
+
     BackupSource(BackupCalls calls) {
         this.calls = calls;
     }
@@ -53,14 +56,16 @@ final class BackupSource {
     Optional<JsonObject> snapshot(String name, long id) {
         String topic = Partition.of(name).name();
         Reply reply =
-                calls.ask(
-                        new PinnedCommand(id, 0, new BackupCommand.Snapshot(topic)),
-                        Set.of(ErrorCode.NO_TOPIC, ErrorCode.UNSUPPORTED));
+                needsExtended
+                        ? calls.ask(
+                                new PinnedCommand(id, 0, new BackupCommand.SnapshotExtended(topic)),
+                                Set.of(ErrorCode.NO_TOPIC))
+                        : calls.ask(
+                                new PinnedCommand(id, 0, new BackupCommand.Snapshot(topic)),
+                                Set.of(ErrorCode.NO_TOPIC, ErrorCode.UNSUPPORTED));
         if (reply instanceof Reply.Err err && err.code() == ErrorCode.UNSUPPORTED) {
-            reply =
-                    calls.ask(
-                            new PinnedCommand(id, 0, new BackupCommand.SnapshotCompacted(topic)),
-                            Set.of(ErrorCode.NO_TOPIC));
+            needsExtended = true;
+            return snapshot(name, id);
         }
         return reply instanceof Reply.Json json
                 ? Optional.of(ServerConnection.json(json))

@@ -199,12 +199,12 @@ final class RestoreRun {
     private List<Part> begin(BackupManifest selected, JsonObject target) {
         var fields = JsonObject.of("partitions", selected.partitions().size());
         if (selected.partitions().stream().anyMatch(Part::isCompacted)) {
-            if (!target.containsKey(RESTORING_TOPICS)) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
-                        "a node runs an earlier release, which cannot restore compacted topics; upgrade all nodes, and run 'walrus cluster upgrade'");
-            }
+            checkCanRestore("compacted topics", target);
             fields.put("compacted", true);
+        }
+        if (selected.hasTransactions()) {
+            checkCanRestore("transactions", target);
+            fields.put("transactions", true);
         }
         if (topics.isWholeCluster()) {
             calls.call(step("begin", fields.put("cluster", selected.cluster())));
@@ -221,6 +221,15 @@ final class RestoreRun {
         }
         return topics.renamed(
                 selected.partitions(), catalog.getJsonObject(RESTORING_TOPICS).getLong("first_id"));
+    }
+
+    private static void checkCanRestore(String what, JsonObject target) {
+        if (!target.containsKey(RESTORING_TOPICS)) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "a node runs an earlier release, which cannot restore %s; upgrade all nodes, and run 'walrus cluster upgrade'"
+                            .formatted(what));
+        }
     }
 
     private void checkFits(int entryBytes) {

@@ -8,7 +8,10 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.append.PartitionTransactions;
+import io.walrus.node.append.PartitionTransactions.Cut;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicOffsets;
@@ -41,17 +44,20 @@ public final class BackupReads {
     private final SegmentReader reads;
     private final SharedCursors cursors;
     private final SegmentReads local;
+    private final PartitionTransactions transactions;
     private final SharedRounds<Boolean> catchUps;
 
     public BackupReads(
             MetadataService metadata,
             SegmentReader reads,
             SharedCursors cursors,
-            SegmentReads local) {
+            SegmentReads local,
+            PartitionTransactions transactions) {
         this.metadata = metadata;
         this.reads = reads;
         this.cursors = cursors;
         this.local = local;
+        this.transactions = transactions;
         this.catchUps = new SharedRounds<>(metadata::catchUp);
     }
 
@@ -86,6 +92,9 @@ public final class BackupReads {
                         .put("epoch_floor", view.epochFloor())
                         .put("replicas", view.replicationFactor())
                         .put("retention", view.retention().word());
+        if (hasCoordinators(view)) {
+            cluster.put("transactions", true);
+        }
         var json = new JsonObject().put("cluster", cluster).put("partitions", page);
         json.putNull("restoring_topics");
         view.restore().ifPresent(pending -> describe(pending, json));
@@ -111,31 +120,30 @@ public final class BackupReads {
      * Answers SNAPSHOT and SNAPX on the partition's leader. It catches up first, because named
      * cursors may have been committed on other nodes.
      */
-    public CompletionStage<Reply> snapshot(StoredTopic topic, boolean acceptsCompacted) {
+    public CompletionStage<Reply> snapshot(StoredTopic topic, boolean isExtended) {
         return catchUps.next()
                 .thenCompose(
                         isUpToDate ->
                                 isUpToDate
-                                        ? describe(topic, acceptsCompacted)
+                                        ? describe(topic, isExtended)
                                         : CompletableFuture.failedStage(
                                                 new RefusedException(Refusals.unreachable())));
     }
 
     /** Reads the cursors before the end, so that none of them is beyond it. */
-    private CompletionStage<Reply> describe(StoredTopic stored, boolean acceptsCompacted) {
+    private CompletionStage<Reply> describe(StoredTopic stored, boolean isExtended) {
         ClusterMetadata view = metadata.view();
         TopicMetadata topic =
                 stored.knownIn(view)
                         .orElseThrow(
                                 () -> new RefusedException(Reply.Err.unknownTopic(stored.name())));
-        if (!acceptsCompacted && topic.segments().stream().anyMatch(one -> one.generation() > 0)) {
+        if (!isExtended && topic.segments().stream().anyMatch(one -> one.generation() > 0)) {
             throw new RefusedException(
                     ErrorCode.UNSUPPORTED,
                     "the topic %s is compacted, which this version of 'walrus backup' cannot store; run the backup with the nodes' version of walrus"
                             .formatted(topic.topicName()));
         }
-        Optional<SegmentMetadata> open = topic.openSegment();
-        if (open.isEmpty()
+        if (topic.openSegment().isEmpty()
                 || topic.segments().stream()
                         .anyMatch(
                                 one -> one.state() == SegmentState.SEALING && !one.isLost(view))) {
@@ -150,14 +158,41 @@ public final class BackupReads {
                                         : CompletableFuture.failedStage(failure))
                 .thenCompose(
                         cursor ->
-                                reads.endHere(stored.segment(open.get().number()), open.get())
+                                cut(topic, isExtended)
                                         .thenApply(
-                                                count ->
+                                                cut ->
                                                         new Reply.Json(
                                                                 PartitionSnapshot.write(
-                                                                                view, topic, cursor,
-                                                                                count)
+                                                                                view, cut, cursor)
                                                                         .encode())));
+    }
+
+    /**
+     * Looks for transactions after it has read the end, because the first one may just have begun.
+     */
+    private CompletionStage<Cut> cut(TopicMetadata topic, boolean isExtended) {
+        StoredTopic stored = StoredTopic.of(topic);
+        SegmentMetadata open = topic.lastSegment();
+        return reads.endHere(stored.segment(open.number()), open)
+                .thenCompose(
+                        count -> {
+                            ClusterMetadata view = metadata.view();
+                            boolean isTransactional =
+                                    stored.knownIn(view).orElse(topic).transactions().isPresent();
+                            if (!isExtended && (isTransactional || hasCoordinators(view))) {
+                                throw new RefusedException(
+                                        ErrorCode.UNSUPPORTED,
+                                        "the cluster uses transactions, which this version of 'walrus backup' cannot store; run the backup with the nodes' version of walrus");
+                            }
+                            return isTransactional
+                                    ? transactions.cut(topic)
+                                    : CompletableFuture.completedStage(
+                                            new Cut(topic, count, Optional.empty()));
+                        });
+    }
+
+    private static boolean hasCoordinators(ClusterMetadata view) {
+        return view.topic(TopicKind.TRANSACTIONS_TOPIC).isPresent();
     }
 
     /**

@@ -16,7 +16,9 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TrimPoint;
+import io.walrus.node.append.PartitionTransactions.Cut;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Retention;
@@ -38,11 +40,8 @@ final class PartitionSnapshot {
 
     private PartitionSnapshot() {}
 
-    /**
-     * @param openCount the number of entries in the open segment
-     */
-    static JsonObject write(
-            ClusterMetadata view, TopicMetadata topic, CursorPosition cursor, long openCount) {
+    static JsonObject write(ClusterMetadata view, Cut cut, CursorPosition cursor) {
+        TopicMetadata topic = cut.topic();
         var settings =
                 new JsonObject()
                         .put("reads", topic.reads().word())
@@ -58,7 +57,7 @@ final class PartitionSnapshot {
                     new JsonObject()
                             .put("number", segment.number())
                             .put("epoch", segment.epoch())
-                            .put("count", isOpen ? openCount : segment.count().orElse(0));
+                            .put("count", isOpen ? cut.count() : segment.count().orElse(0));
             segment.compacted().ifPresent(result -> json.put("compacted", write(result, segment)));
             segments.add(!isOpen && segment.isLost(view) ? markLost(json, segment) : json);
         }
@@ -95,7 +94,25 @@ final class PartitionSnapshot {
                                         new JsonObject()
                                                 .put("generation", passes.generation())
                                                 .put("cleaned_offset", passes.cleanedOffset())));
+        cut.checkpoint().ifPresent(known -> json.put("transactions", write(known)));
         return json;
+    }
+
+    /**
+     * The open transactions are stored as aborted, because a backup has no coordinator to end them.
+     */
+    private static JsonObject write(TransactionCheckpoint checkpoint) {
+        TransactionCheckpoint closed = checkpoint;
+        for (TransactionCheckpoint.Open open : checkpoint.open()) {
+            closed = closed.ended(open.transaction(), false);
+        }
+        var aborted = new JsonArray();
+        closed.aborted()
+                .forEach(
+                        one ->
+                                aborted.add(
+                                        JsonArray.of(one.transaction(), one.first(), one.end())));
+        return JsonObject.of("aborted", aborted);
     }
 
     /** The size is included because the remaining entries do not show the times of the range. */
@@ -180,7 +197,22 @@ final class PartitionSnapshot {
                                                 producers.getString("base64"))),
                 Optional.ofNullable(json.getJsonObject("compaction"))
                         .map(passes -> compactionIn(passes, nowMillis)),
-                Optional.empty());
+                Optional.ofNullable(json.getJsonObject("transactions"))
+                        .map(known -> checkpointIn(known, segments)));
+    }
+
+    /** Covers every segment but the open one, whether that is new or was empty in the backup. */
+    private static TransactionCheckpoint checkpointIn(
+            JsonObject json, List<SegmentMetadata> segments) {
+        int open = segments.get(segments.size() - 1).number();
+        var aborted = new ArrayList<TransactionCheckpoint.Aborted>();
+        for (Object listed : json.getJsonArray("aborted")) {
+            var one = (JsonArray) listed;
+            aborted.add(
+                    new TransactionCheckpoint.Aborted(
+                            one.getLong(0), one.getInteger(1), Math.min(open, one.getInteger(2))));
+        }
+        return new TransactionCheckpoint(open - 1, List.of(), aborted);
     }
 
     private static CompactionState compactionIn(JsonObject json, long nowMillis) {

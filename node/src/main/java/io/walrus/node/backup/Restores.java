@@ -91,11 +91,13 @@ public final class Restores {
         MetadataCommand command;
         int partitions;
         boolean isCompacted;
+        boolean hasTransactions;
         try {
             step = new JsonObject(request.step());
             command = commandOf(step, true);
             partitions = step.getInteger("partitions", 0);
             isCompacted = step.getBoolean("compacted", false);
+            hasTransactions = step.getBoolean("transactions", false);
         } catch (RefusedException notNow) {
             throw notNow;
         } catch (RuntimeException invalid) {
@@ -104,19 +106,20 @@ public final class Restores {
                     "expected a step of a restore as 'walrus restore' sends it, got: "
                             + String.valueOf(invalid.getMessage()).lines().findFirst().orElse(""));
         }
-        return isCompacted
+        String content = isCompacted ? "a compacted topic" : "a backup with transactions";
+        return isCompacted || hasTransactions
                 ? upToDate()
-                        .thenAccept(Restores::checkMayHaveCompacted)
+                        .thenAccept(view -> checkLevel(content, view))
                         .thenCompose(checked -> perform(request, step, command, partitions))
                 : perform(request, step, command, partitions);
     }
 
-    private static void checkMayHaveCompacted(ClusterMetadata view) {
+    private static void checkLevel(String content, ClusterMetadata view) {
         if (view.featureLevel() < FeatureLevel.RECOVERY) {
             throw new RefusedException(
                     ErrorCode.UNSUPPORTED,
-                    "restoring a compacted topic requires feature level %d, but the cluster is at level %d; run 'walrus cluster upgrade' first"
-                            .formatted(FeatureLevel.RECOVERY, view.featureLevel()));
+                    "restoring %s requires feature level %d, but the cluster is at level %d; run 'walrus cluster upgrade' first"
+                            .formatted(content, FeatureLevel.RECOVERY, view.featureLevel()));
         }
     }
 
@@ -263,7 +266,7 @@ public final class Restores {
                                                 .formatted(load.partition(), load.topicId()));
                             }
                             if (generation > 0) {
-                                checkMayHaveCompacted(view);
+                                checkLevel("a compacted topic", view);
                             }
                             return isForwarded
                                     ? loadHere(load, generation).thenApply(Loaded::toReply)

@@ -1,8 +1,8 @@
 package io.walrus.node.verb;
 
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.backup.BackupPauses;
 import io.walrus.node.backup.BackupReads;
-import io.walrus.node.backup.CompactionPauses;
 import io.walrus.node.routing.RequestForwarder;
 import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.storage.StoredSegment;
@@ -18,20 +18,20 @@ final class BackupHandlers {
 
     private final RequestForwarder forwarder;
     private final BackupReads backups;
-    private final CompactionPauses pauses;
+    private final BackupPauses pauses;
 
-    BackupHandlers(RequestForwarder forwarder, BackupReads backups, CompactionPauses pauses) {
+    BackupHandlers(RequestForwarder forwarder, BackupReads backups, BackupPauses pauses) {
         this.forwarder = forwarder;
         this.backups = backups;
         this.pauses = pauses;
     }
 
     void snapshot(TopicMetadata topic, Command.OnTopic snapshot, RoutedRequest request) {
-        boolean acceptsCompacted = snapshot instanceof BackupCommand.SnapshotCompacted;
+        boolean isExtended = snapshot instanceof BackupCommand.SnapshotExtended;
         forwarder.toLeader(
                 request,
                 topic,
-                () -> answer(request, backups.snapshot(StoredTopic.of(topic), acceptsCompacted)));
+                () -> answer(request, backups.snapshot(StoredTopic.of(topic), isExtended)));
     }
 
     void pause(TopicMetadata topic, BackupCommand.Pause pause, RoutedRequest request) {

@@ -6,8 +6,9 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.append.PartitionTransactions;
+import io.walrus.node.backup.BackupPauses;
 import io.walrus.node.backup.BackupReads;
-import io.walrus.node.backup.CompactionPauses;
 import io.walrus.node.backup.Restores;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.cursor.CursorBounds;
@@ -95,7 +96,8 @@ public final class RequestHandlers {
             ReplicaRequests replicas,
             TopicSizes sizes,
             RetentionMonitor retention,
-            CompactionPauses pauses,
+            BackupPauses pauses,
+            PartitionTransactions partitions,
             TransactionHandlers transactions,
             ReplyMemory replyMemory,
             LongSupplier clockNanos) {
@@ -132,10 +134,10 @@ public final class RequestHandlers {
         var backups =
                 new BackupHandlers(
                         forwarder,
-                        new BackupReads(metadata, reads, cursors, store.reads()),
+                        new BackupReads(metadata, reads, cursors, store.reads(), partitions),
                         pauses);
         on(BackupCommand.Snapshot.class, backups::snapshot);
-        on(BackupCommand.SnapshotCompacted.class, backups::snapshot);
+        on(BackupCommand.SnapshotExtended.class, backups::snapshot);
         on(BackupCommand.Pause.class, backups::pause);
         on(BackupCommand.Dump.class, backups::dump);
         on(BackupCommand.DumpCompacted.class, backups::dumpCompacted);

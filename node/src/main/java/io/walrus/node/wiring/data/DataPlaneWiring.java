@@ -9,7 +9,7 @@ import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendRouter;
 import io.walrus.node.append.PartitionTransactions;
-import io.walrus.node.backup.CompactionPauses;
+import io.walrus.node.backup.BackupPauses;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.compaction.Cleaner;
 import io.walrus.node.compaction.CleanerNode;
@@ -331,7 +331,9 @@ public final class DataPlaneWiring {
                         replication.requests(),
                         sizes,
                         retention,
-                        new CompactionPauses(self, metadata, peers, cleaner::pause),
+                        new BackupPauses(
+                                self, metadata, peers, cleaner::pause, transactions::pauseCommits),
+                        partitionTransactions,
                         new TransactionHandlers(
                                 transactions,
                                 participants,
