@@ -93,7 +93,7 @@ final class ModuleMap {
             node.cursor             : metadata node.read node.replica node.segment node.storage node.task node.upgrade protocol
             node.backup             : metadata metadata.lease node.append node.cursor node.peer node.read node.replica node.segment node.storage node.task node.upgrade protocol
             node.coordinator        : metadata metadata.lease node.append node.read node.segment node.storage node.task protocol
-            node.commit             : metadata node.coordinator node.segment node.storage node.upgrade protocol
+            node.commit             : metadata node.coordinator node.participant node.segment node.storage node.upgrade protocol
             node.group              : client metadata node.append node.coordinator node.read node.segment node.storage node.task protocol
             node.plane              : client metadata node.append node.commit node.group node.read node.segment node.storage node.task node.topic protocol
             node.routing            : client metadata metadata.lease node.append node.commit node.group node.peer node.plane node.read node.segment node.storage node.task node.topic node.wait protocol
@@ -107,12 +107,13 @@ final class ModuleMap {
             node.console            : metadata node.access node.observe node.plane node.segment node.storage node.task protocol
             node.protocol           : client metadata node.access node.append node.membership node.observe node.peer node.plane node.segment node.storage node.task node.verb protocol
             node.spi                : metadata metadata.lease metadata.raft node.access node.observe node.protocol node.storage node.task node.wiring.data
-            node.kafka.api          : metadata metadata.lease metadata.raft node.plane node.spi node.storage node.task node.wiring.data protocol
-            node.kafka.data         : client metadata node.append node.kafka.api node.plane node.read node.segment node.spi node.storage node.task node.wait node.wiring.data protocol
-            node.kafka.group        : metadata node.commit node.coordinator node.kafka.api node.plane node.segment node.spi node.storage node.task node.topic node.wait node.wiring.data protocol
+            node.kafka.api          : metadata metadata.lease metadata.raft node.plane node.spi node.storage node.task node.transaction node.wiring.data protocol
+            node.kafka.data         : client metadata node.append node.kafka.api node.participant node.plane node.read node.segment node.spi node.storage node.task node.transaction node.wait node.wiring.data protocol
+            node.kafka.group        : metadata node.commit node.coordinator node.kafka.api node.plane node.segment node.spi node.storage node.task node.topic node.transaction node.wait node.wiring.data protocol
+            node.kafka.transaction  : metadata node.kafka.api node.kafka.group node.segment node.storage node.task node.transaction protocol
             node.kafka.admin        : client metadata metadata.raft node.kafka.api node.kafka.group node.plane node.protocol node.retention node.segment node.spi node.storage node.task node.topic node.upgrade node.wiring.data protocol
             node.security           : node node.access node.observe node.tls text
-            node.kafka              : metadata metadata.lease node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.observe node.protocol node.spi node.storage node.task node.wiring.data text
+            node.kafka              : metadata metadata.lease node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.kafka.transaction node.observe node.protocol node.spi node.storage node.task node.wiring.data text
             node.command            : cli metadata metadata.codec metadata.raft node node.access node.demo node.directory node.doctor node.logging node.observe node.options node.storage node.task protocol text wal wal.tool
             node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.compaction node.console node.directory node.group node.maintenance node.membership node.observe node.options node.peer node.plane node.protocol node.replica node.retention node.routing node.security node.segment node.spi node.storage node.task node.upgrade node.verb node.wiring.data protocol text wal
             node.LocalCluster       : node.wiring

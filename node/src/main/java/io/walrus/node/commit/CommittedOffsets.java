@@ -10,8 +10,10 @@ import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.coordinator.StateMachine;
 import io.walrus.node.coordinator.StateMemory;
 import io.walrus.node.coordinator.Terms;
+import io.walrus.node.participant.Participants;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.InTransaction;
 import io.walrus.protocol.Partition;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +29,7 @@ import java.util.stream.Stream;
  * The partitions of the offsets topic that this node coordinates: those whose open segment it
  * leads. Any thread may call; nothing blocks.
  */
-public final class CommittedOffsets {
+public final class CommittedOffsets implements Participants.Kind {
 
     /** Part of the stored format, because it determines where a group's state is. */
     public static final int PARTITIONS = 3;
@@ -40,12 +42,15 @@ public final class CommittedOffsets {
     private final StoredOffsets.KafkaPorts ports;
     private final Terms<StoredOffsets> terms;
     private final KafkaGroupReports reports;
+    private final Participants participants;
 
     public CommittedOffsets(
             CoordinatorRuntime runtime,
             int nodeId,
             MetadataService metadata,
-            Supplier<Set<Integer>> liveNodes) {
+            Supplier<Set<Integer>> liveNodes,
+            Participants participants) {
+        this.participants = participants;
         this.runtime = runtime;
         this.metadata = metadata;
         this.ports = new StoredOffsets.KafkaPorts(nodeId, metadata, liveNodes);
@@ -53,7 +58,7 @@ public final class CommittedOffsets {
         this.terms = runtime.newTerms(LIMITS, StateMemory.unlimited());
         this.reports = new KafkaGroupReports(metadata::view);
         for (int index = 0; index < PARTITIONS; index++) {
-            terms.keepLoaded(nameOf(index), new Machine(index, ports));
+            terms.keepLoaded(nameOf(index), new Machine(index, ports, participants));
         }
     }
 
@@ -90,8 +95,19 @@ public final class CommittedOffsets {
     /** Returns the coordinator of a partition. Fails like {@link Terms#coordinator}. */
     public CompletionStage<StoredOffsets> stored(int index) {
         return partition(metadata.view(), index)
-                .map(own -> terms.coordinator(own, new Machine(index, ports)))
+                .map(own -> terms.coordinator(own, new Machine(index, ports, participants)))
                 .orElseGet(() -> CompletableFuture.failedStage(unknownTopic()));
+    }
+
+    @Override
+    public CompletionStage<?> end(TopicMetadata topic, InTransaction.Marker marker) {
+        return terms.coordinator(topic, new Machine(topic.partition(), ports, participants))
+                .thenCompose(stored -> stored.end(marker));
+    }
+
+    @Override
+    public Stream<Participants.Pending> pending() {
+        return loaded().flatMap(stored -> stored.pending().stream());
     }
 
     /** The error of a node whose view does not have the offsets topic. */
@@ -154,7 +170,7 @@ public final class CommittedOffsets {
                 .flatMap(index -> terms.loaded(nameOf(index)).stream());
     }
 
-    private record Machine(int index, StoredOffsets.KafkaPorts ports)
+    private record Machine(int index, StoredOffsets.KafkaPorts ports, Participants participants)
             implements StateMachine<OffsetsState, StoredOffsets> {
 
         @Override
@@ -182,7 +198,11 @@ public final class CommittedOffsets {
         public CompletionStage<StoredOffsets> start(Loaded<OffsetsState> loaded, StateLog log) {
             return CompletableFuture.completedStage(
                     new StoredOffsets(
-                            index, loaded.state().orElseGet(OffsetsState::new), log, ports));
+                            loaded.topic(),
+                            loaded.state().orElseGet(OffsetsState::new),
+                            log,
+                            ports,
+                            participants));
         }
     }
 }

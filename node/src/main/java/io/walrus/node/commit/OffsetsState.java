@@ -34,22 +34,29 @@ public final class OffsetsState {
     /** Apart from the groups, because a config neither creates a group nor ends with it. */
     private final Map<String, Map<String, String>> configsByGroup = new LinkedHashMap<>();
 
+    private final PendingOffsets pending = new PendingOffsets();
     private long bytes;
 
     OffsetsState() {}
 
     synchronized void apply(List<StateRecord> change) {
         for (StateRecord record : change) {
+            pending.apply(record).forEach(this::applyToGroup);
             if (record instanceof StateRecord.Config config) {
                 configure(config);
-                continue;
+            } else if (!(record instanceof StateRecord.Pending
+                    || record instanceof StateRecord.Ended)) {
+                applyToGroup(record);
             }
-            Group group = groups.computeIfAbsent(record.group(), name -> new Group());
-            StateRecord replaced = apply(group, record);
-            bytes += bytesOf(record) - (replaced == null ? 0 : bytesOf(replaced));
-            if (group.membership.isEmpty() && group.offsetsByTopic.isEmpty()) {
-                groups.remove(record.group());
-            }
+        }
+    }
+
+    private void applyToGroup(StateRecord record) {
+        Group group = groups.computeIfAbsent(record.group(), name -> new Group());
+        StateRecord replaced = apply(group, record);
+        bytes += bytesOf(record) - (replaced == null ? 0 : bytesOf(replaced));
+        if (group.membership.isEmpty() && group.offsetsByTopic.isEmpty()) {
+            groups.remove(record.group());
         }
     }
 
@@ -89,7 +96,7 @@ public final class OffsetsState {
         return replaced;
     }
 
-    private static long bytesOf(StateRecord record) {
+    static long bytesOf(StateRecord record) {
         if (record instanceof CommittedOffset commit) {
             return bytesOfOffset(commit.group(), commit.partition().topic(), commit.metadata());
         }
@@ -105,11 +112,16 @@ public final class OffsetsState {
 
     /** Returns the estimated size of this state on the heap. */
     public synchronized long bytes() {
-        return bytes;
+        return bytes + pending.bytes();
     }
 
     public synchronized boolean isEmpty() {
-        return groups.isEmpty();
+        return groups.isEmpty() && pending.transactions().isEmpty();
+    }
+
+    /** Returns whether a group has a stored membership or a committed offset. */
+    public synchronized boolean contains(String group) {
+        return groups.containsKey(group);
     }
 
     /** Returns the records that rebuild this state, with each group's membership first. */
@@ -124,7 +136,12 @@ public final class OffsetsState {
                         configs.forEach(
                                 (name, value) ->
                                         records.add(new StateRecord.Config(group, name, value))));
+        records.addAll(pendingRecords());
         return records;
+    }
+
+    synchronized List<StateRecord> pendingRecords() {
+        return pending.records();
     }
 
     /** Returns the configs that are set on a group, as an immutable map. */

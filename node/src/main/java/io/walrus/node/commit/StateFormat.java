@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  *                 bytes metadata, i64 commit time, i64 expiry time
  *   2 removed     bytes topic, i32 partition
  *   3 membership  bytes key, bytes value
+ *   4 pending     i64 transaction, then as for kind 1
+ *   5 ended       i64 transaction, u8 1 for a commit and 0 for an abort; the group is empty
  * bytes       i32 length (-1 for null), then the content; text is UTF-8
  * </pre>
  *
@@ -42,6 +44,8 @@ final class StateFormat {
     private static final byte OFFSET = 1;
     private static final byte REMOVED = 2;
     private static final byte MEMBERSHIP = 3;
+    private static final byte PENDING = 4;
+    private static final byte ENDED = 5;
 
     private static final short CONFIG_KEY = -1;
 
@@ -67,14 +71,17 @@ final class StateFormat {
 
     private static void write(Buffer out, StateRecord record) {
         if (record instanceof CommittedOffset commit) {
-            writeKey(out, OFFSET, commit.group(), commit.partition());
-            out.appendLong(commit.topicId())
-                    .appendLong(commit.offset())
-                    .appendInt(commit.leaderEpoch());
-            writeText(out, commit.metadata());
-            out.appendLong(commit.commitMillis()).appendLong(commit.expireMillis());
+            writeText(out.appendByte(OFFSET), commit.group());
+            writeOffset(out, commit);
+        } else if (record instanceof StateRecord.Pending pending) {
+            writeText(out.appendByte(PENDING), pending.group());
+            writeOffset(out.appendLong(pending.transaction()), pending.offset());
+        } else if (record instanceof StateRecord.Ended ended) {
+            writeText(out.appendByte(ENDED), ended.group());
+            out.appendLong(ended.transaction()).appendByte((byte) (ended.commits() ? 1 : 0));
         } else if (record instanceof StateRecord.OffsetRemoved removed) {
-            writeKey(out, REMOVED, removed.group(), removed.partition());
+            writeText(out.appendByte(REMOVED), removed.group());
+            writePartition(out, removed.partition());
         } else if (record instanceof StateRecord.Membership membership) {
             writeText(out.appendByte(MEMBERSHIP), membership.group());
             writeBytes(out, membership.key());
@@ -86,8 +93,16 @@ final class StateFormat {
         }
     }
 
-    private static void writeKey(Buffer out, byte kind, String group, Partition partition) {
-        writeText(out.appendByte(kind), group);
+    private static void writeOffset(Buffer out, CommittedOffset commit) {
+        writePartition(out, commit.partition());
+        out.appendLong(commit.topicId())
+                .appendLong(commit.offset())
+                .appendInt(commit.leaderEpoch());
+        writeText(out, commit.metadata());
+        out.appendLong(commit.commitMillis()).appendLong(commit.expireMillis());
+    }
+
+    private static void writePartition(Buffer out, Partition partition) {
         writeText(out, partition.topic());
         out.appendInt(partition.index());
     }
@@ -158,16 +173,9 @@ final class StateFormat {
         byte kind = in.get();
         String group = readText(in);
         return switch (kind) {
-            case OFFSET ->
-                    new CommittedOffset(
-                            group,
-                            new Partition(readText(in), in.getInt()),
-                            in.getLong(),
-                            in.getLong(),
-                            in.getInt(),
-                            readText(in),
-                            in.getLong(),
-                            in.getLong());
+            case OFFSET -> readOffset(in, group);
+            case PENDING -> new StateRecord.Pending(in.getLong(), readOffset(in, group));
+            case ENDED -> new StateRecord.Ended(in.getLong(), in.get() != 0);
             case REMOVED ->
                     new StateRecord.OffsetRemoved(group, new Partition(readText(in), in.getInt()));
             case MEMBERSHIP -> {
@@ -183,8 +191,20 @@ final class StateFormat {
             }
             default ->
                     throw new IllegalArgumentException(
-                            "expected a record of kind 1 to 3, got " + kind);
+                            "expected a record of kind 1 to 5, got " + kind);
         };
+    }
+
+    private static CommittedOffset readOffset(ByteBuffer in, String group) {
+        return new CommittedOffset(
+                group,
+                new Partition(readText(in), in.getInt()),
+                in.getLong(),
+                in.getLong(),
+                in.getInt(),
+                readText(in),
+                in.getLong(),
+                in.getLong());
     }
 
     private static String readText(ByteBuffer in) {

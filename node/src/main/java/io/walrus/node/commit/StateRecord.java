@@ -9,7 +9,9 @@ public sealed interface StateRecord
         permits CommittedOffset,
                 StateRecord.OffsetRemoved,
                 StateRecord.Membership,
-                StateRecord.Config {
+                StateRecord.Config,
+                StateRecord.Pending,
+                StateRecord.Ended {
 
     String group();
 
@@ -30,4 +32,20 @@ public sealed interface StateRecord
      * @param value null to return to the default
      */
     record Config(String group, String name, @Nullable String value) implements StateRecord {}
+
+    /** An offset that takes effect only if its transaction commits. */
+    record Pending(long transaction, CommittedOffset offset) implements StateRecord {
+        @Override
+        public String group() {
+            return offset.group();
+        }
+    }
+
+    /** Applies or discards the pending offsets of a transaction in all groups, so it names none. */
+    record Ended(long transaction, boolean commits) implements StateRecord {
+        @Override
+        public String group() {
+            return "";
+        }
+    }
 }

@@ -3,9 +3,20 @@ package io.walrus.node.commit;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.commit.PendingOffsets.Key;
 import io.walrus.node.coordinator.Coordinator;
 import io.walrus.node.coordinator.StateLog;
+import io.walrus.node.participant.Enlistments;
+import io.walrus.node.participant.Participants;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.storage.InTransaction;
+import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.TransactionalProducer;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,13 +35,32 @@ public final class StoredOffsets implements Coordinator {
     private final OffsetsState state;
     private final StateLog log;
     private final KafkaPorts ports;
+    private final StoredTopic topic;
+    private final Enlistments enlistments;
+
+    /** Unlike those of the state, these include the changes that are still being written. */
+    private final PendingOffsets pending = new PendingOffsets();
+
+    /**
+     * What markers have committed since {@link #takeCommitted}; at most one for each stored offset.
+     */
+    private final Map<Key, CommittedOffset> untaken = new LinkedHashMap<>();
+
     private CompletionStage<Void> applied = CompletableFuture.completedStage(null);
 
-    StoredOffsets(int index, OffsetsState state, StateLog log, KafkaPorts ports) {
-        this.index = index;
+    StoredOffsets(
+            TopicMetadata topic,
+            OffsetsState state,
+            StateLog log,
+            KafkaPorts ports,
+            Participants participants) {
+        this.index = topic.partition();
+        this.topic = StoredTopic.of(topic);
         this.state = state;
         this.log = log;
         this.ports = ports;
+        this.enlistments = participants.newEnlistments(this.topic);
+        state.pendingRecords().forEach(pending::apply);
     }
 
     /** Returns the number of this partition. */
@@ -53,16 +83,100 @@ public final class StoredOffsets implements Coordinator {
      * includes it. After a failure, the change may or may not be stored.
      */
     public CompletionStage<Void> write(List<StateRecord> change) {
-        List<Buffer> entries = StateFormat.encode(change);
+        return flushed(queue(change));
+    }
+
+    /** Returns the producer's transaction; see {@link Enlistments#enlist}. */
+    public CompletionStage<InTransaction.Enlisted> enlist(
+            TransactionalProducer producer, boolean joins) {
+        return enlistments.enlist(producer, joins);
+    }
+
+    /**
+     * Like {@link #write}, for a transaction's offsets. Fails with {@code NO_LEADER} after its
+     * marker.
+     */
+    public CompletionStage<Void> writePending(
+            InTransaction.Enlisted enlisted, List<CommittedOffset> offsets) {
+        List<StateRecord> change =
+                offsets.stream()
+                        .<StateRecord>map(
+                                offset -> new StateRecord.Pending(enlisted.transaction(), offset))
+                        .toList();
         CompletionStage<Void> done;
         synchronized (this) {
-            CompletionStage<Void> stored = log.addAll(entries);
-            // Two writes may report on different threads, but must be applied in order.
-            applied = applied.thenCompose(before -> stored).thenRun(() -> state.apply(change));
-            done = applied;
+            done =
+                    enlisted.isOpen().getAsBoolean()
+                            ? queue(change)
+                            : CompletableFuture.failedStage(
+                                    Reason.CHANGED.refusal(
+                                            "the transaction has just ended; try again"));
         }
+        return flushed(done);
+    }
+
+    /** See {@link Participants.Kind#end}. */
+    CompletionStage<Void> end(InTransaction.Marker marker) {
+        CompletionStage<Void> done;
+        synchronized (this) {
+            enlistments.end(marker.transaction());
+            done =
+                    pending.transactions().contains(marker.transaction())
+                            ? queue(
+                                    List.of(
+                                            new StateRecord.Ended(
+                                                    marker.transaction(), marker.commits())))
+                            : confirmed();
+        }
+        return flushed(done);
+    }
+
+    private synchronized CompletionStage<Void> queue(List<StateRecord> wanted) {
+        List<StateRecord> change = wanted.stream().filter(record -> !isOutdated(record)).toList();
+        for (StateRecord record : change) {
+            pending.apply(record).forEach(offset -> untaken.put(Key.of(offset), offset));
+            if (record instanceof CommittedOffset offset) {
+                untaken.remove(Key.of(offset));
+            }
+        }
+        CompletionStage<Void> stored = log.addAll(StateFormat.encode(change));
+        // Two writes may report on different threads, but must be applied in order.
+        applied = applied.thenCompose(before -> stored).thenRun(() -> state.apply(change));
+        return applied;
+    }
+
+    /** The expiry of an old offset must not remove the one that a marker has just committed. */
+    private boolean isOutdated(StateRecord record) {
+        return record instanceof StateRecord.OffsetRemoved removed
+                && untaken.containsKey(new Key(removed.group(), removed.partition()));
+    }
+
+    private CompletionStage<Void> flushed(CompletionStage<Void> queued) {
         log.flush();
-        return done;
+        return queued;
+    }
+
+    /**
+     * Returns the offsets that markers have committed since the last call, and that no write has
+     * replaced. The Kafka listener's copy of the state gets every other change before it is
+     * written.
+     */
+    public synchronized List<CommittedOffset> takeCommitted() {
+        List<CommittedOffset> taken = List.copyOf(untaken.values());
+        untaken.clear();
+        return taken;
+    }
+
+    /** Returns whether no transaction can change an offset, or has since {@link #takeCommitted}. */
+    public synchronized boolean isStable(String group, Partition partition) {
+        var key = new Key(group, partition);
+        return !pending.contains(key) && !untaken.containsKey(key);
+    }
+
+    synchronized List<Participants.Pending> pending() {
+        return pending.transactions().stream()
+                .map(transaction -> new Participants.Pending(topic, transaction))
+                .toList();
     }
 
     /** Like {@link StateLog#confirmed}, but waits until {@link #state} has the earlier changes. */

@@ -1,10 +1,12 @@
 package io.walrus.node.kafka;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.kafka.api.KafkaApi;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -18,9 +20,18 @@ final class ApiTable {
     private static final List<ApiKeys> OF_CONNECTION =
             List.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
 
+    private static final String TRANSACTION_VERSION = "transaction.version";
+
+    /**
+     * KIP-890: partitions join a transaction implicitly, and each transaction has its own epoch.
+     */
+    private static final short TRANSACTION_VERSION_MAX = 2;
+
+    private final IntSupplier featureLevel;
     private final Map<ApiKeys, KafkaApi> apis = new EnumMap<>(ApiKeys.class);
 
-    ApiTable(List<KafkaApi> rows) {
+    ApiTable(List<KafkaApi> rows, IntSupplier featureLevel) {
+        this.featureLevel = featureLevel;
         for (KafkaApi row : rows) {
             if (apis.put(row.key(), row) != null) {
                 throw new IllegalArgumentException(row.key() + " has two handlers");
@@ -49,7 +60,28 @@ final class ApiTable {
                 reply.apiKeys().add(range(key, key.oldestVersion(), key.latestVersion()));
             }
         }
-        return reply;
+        return withFeatures(reply);
+    }
+
+    /** Clients keep the features with the highest epoch, and the feature level only rises. */
+    private ApiVersionsResponseData withFeatures(ApiVersionsResponseData reply) {
+        int level = featureLevel.getAsInt();
+        if (level < FeatureLevel.RECOVERY) {
+            return reply;
+        }
+        reply.supportedFeatures()
+                .add(
+                        new ApiVersionsResponseData.SupportedFeatureKey()
+                                .setName(TRANSACTION_VERSION)
+                                .setMinVersion((short) 1)
+                                .setMaxVersion(TRANSACTION_VERSION_MAX));
+        reply.finalizedFeatures()
+                .add(
+                        new ApiVersionsResponseData.FinalizedFeatureKey()
+                                .setName(TRANSACTION_VERSION)
+                                .setMinVersionLevel(TRANSACTION_VERSION_MAX)
+                                .setMaxVersionLevel(TRANSACTION_VERSION_MAX));
+        return reply.setFinalizedFeaturesEpoch(level);
     }
 
     private static ApiVersion range(ApiKeys key, int min, int max) {

@@ -178,4 +178,9 @@ final class Authentication implements KafkaRights {
     public boolean mayAdministerAll() {
         return gate.mayAdministerAll();
     }
+
+    @Override
+    public boolean mayUseTransactionalId(String id) {
+        return gate.mayUseTransactionalId(id);
+    }
 }

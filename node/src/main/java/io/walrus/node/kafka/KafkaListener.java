@@ -13,6 +13,7 @@ import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.kafka.data.DataApis;
 import io.walrus.node.kafka.group.GroupApis;
 import io.walrus.node.kafka.group.GroupThread;
+import io.walrus.node.kafka.transaction.TransactionApis;
 import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.node.spi.KafkaOptions;
 import java.io.IOException;
@@ -114,10 +115,11 @@ public final class KafkaListener implements KafkaFrontEnd {
         var groups = new GroupApis(services);
         closers.push(groups::close);
         apis.addAll(groups.apis());
+        apis.addAll(new TransactionApis(services).apis());
         apis.add(ScramUsersApi.of(node.access()));
         var opened =
                 new KafkaVerticle.Shared(
-                        new ApiTable(apis),
+                        new ApiTable(apis, () -> node.metadata().view().featureLevel()),
                         options.connections(),
                         node.memory(),
                         node.access(),

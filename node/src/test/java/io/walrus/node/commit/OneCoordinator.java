@@ -1,5 +1,6 @@
 package io.walrus.node.commit;
 
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
@@ -19,13 +20,17 @@ import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.coordinator.CoordinatorNode;
 import io.walrus.node.coordinator.CoordinatorRuntime;
+import io.walrus.node.participant.Participants;
 import io.walrus.node.read.ReadBatch;
 import io.walrus.node.read.ReadBatches;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.InTransaction;
 import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.TransactionalProducer;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
@@ -41,14 +46,19 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /**
  * Node 1 of two, which leads every topic. Only the disk, the network and the clock are replaced.
  */
-public final class OneCoordinator implements CoordinatorNode {
+public final class OneCoordinator implements CoordinatorNode, Participants.Coordinators {
 
     public final FakeMetadata metadata = new FakeMetadata();
     public final ManualScheduler scheduler = new ManualScheduler();
     final CoordinatorRuntime runtime =
             new CoordinatorRuntime(new LeaseHolder(1, "store-1", 1), metadata, this, scheduler);
     public final CommittedOffsets offsets =
-            new CommittedOffsets(runtime, 1, metadata, () -> Set.of(1, 2));
+            new CommittedOffsets(
+                    runtime,
+                    1,
+                    metadata,
+                    () -> Set.of(1, 2),
+                    new Participants(metadata, () -> this, scheduler));
 
     public volatile boolean hasLease = true;
 
@@ -171,5 +181,22 @@ public final class OneCoordinator implements CoordinatorNode {
                 ReadBatches.consecutive(
                         new CursorPosition(segment.number(), offset),
                         all.stream().skip(offset).limit(Math.min(2, entriesMax)).toList()));
+    }
+
+    /** A transaction has the number of its producer. */
+    @Override
+    public Future<Long> enlist(TransactionalProducer producer, StoredTopic topic, boolean joins) {
+        return Future.succeededFuture(producer.producerId());
+    }
+
+    @Override
+    public Future<List<Long>> unknownAmong(List<Long> transactions) {
+        return Future.succeededFuture(List.of());
+    }
+
+    /** Delivers a marker to a partition of the offsets topic. */
+    public CompletableFuture<?> end(int index, long transaction, boolean commits) {
+        return offsets.end(own(index), new InTransaction.Marker(transaction, commits))
+                .toCompletableFuture();
     }
 }

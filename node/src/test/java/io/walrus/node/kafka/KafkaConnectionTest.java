@@ -512,7 +512,8 @@ class KafkaConnectionTest {
                                 new KafkaApi(
                                         ApiKeys.SYNC_GROUP, 0, 0, KafkaApi.Kind.COMMAND, handler),
                                 new KafkaApi(
-                                        ApiKeys.LIST_GROUPS, 0, 0, KafkaApi.Kind.QUERY, handler)));
+                                        ApiKeys.LIST_GROUPS, 0, 0, KafkaApi.Kind.QUERY, handler)),
+                        () -> 0);
         var options =
                 new ProtocolOptions(
                         "127.0.0.1",

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class KafkaFuzzTest {
 
-    private static final ApiTable NO_APIS = new ApiTable(List.of());
+    private static final ApiTable NO_APIS = new ApiTable(List.of(), () -> 0);
 
     @Test
     void anyStreamIsAnsweredOrRefused() {

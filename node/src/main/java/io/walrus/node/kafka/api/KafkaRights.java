@@ -28,6 +28,9 @@ public interface KafkaRights {
     /** Whether it has the admin right on every topic. */
     boolean mayAdministerAll();
 
+    /** Whether it may use a transactional id, and thereby fence its holder. */
+    boolean mayUseTransactionalId(String id);
+
     /** Whether it has any right on the topic, which corresponds to Kafka's Describe. */
     default boolean mayDescribe(String topic) {
         return mayRead(topic) || mayWrite(topic) || mayAdminister(topic);

@@ -9,6 +9,7 @@ import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.transaction.Transactions;
 import io.walrus.node.wiring.data.DataPlaneWiring;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -45,5 +46,9 @@ public record KafkaServices(
 
     public DataPlane dataPlane() {
         return plane.dataPlane();
+    }
+
+    public Transactions transactions() {
+        return plane.transactions();
     }
 }

@@ -8,12 +8,15 @@ import io.walrus.node.kafka.api.ClientLibrary;
 import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.read.TopicOffsets;
+import io.walrus.node.storage.RecordSink.Isolation;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.wait.Waiters;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +27,7 @@ import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +54,7 @@ final class Fetch {
     private final KafkaServices services;
     private final KafkaRequest request;
     private final FetchRequestData data;
+    private final Isolation isolation;
     private final FetchReads reads;
     private final PartitionReads partitionReads;
     private final MemoryBudget budget;
@@ -77,6 +82,7 @@ final class Fetch {
         this.services = services;
         this.request = request;
         this.data = request.data(FetchRequestData.class);
+        this.isolation = PartitionReads.isolationOf(data.isolationLevel());
         this.reads = reads;
         this.waiter = services.plane().waiters().add(this::wake);
         this.partitionReads = new PartitionReads(services, request);
@@ -133,7 +139,12 @@ final class Fetch {
         for (FetchRequestData.FetchPartition wanted : topic.partitions()) {
             var fetch =
                     new PartitionFetch(
-                            reads, services.plane().failingRequests(), deadlineNanos, name, wanted);
+                            reads,
+                            services.plane().failingRequests(),
+                            deadlineNanos,
+                            name,
+                            wanted,
+                            isolation);
             fetches.add(fetch);
             topicResponse.partitions().add(fetch.result());
         }
@@ -227,7 +238,7 @@ final class Fetch {
         }
         long millisLeft =
                 TimeUnit.NANOSECONDS.toMillis(deadlineNanos - services.scheduler().nanoTime());
-        if (replyBytes >= data.minBytes()
+        if (hasEnough()
                 || millisLeft <= 0
                 || fetches.isEmpty()
                 || mustNotWait()
@@ -245,6 +256,13 @@ final class Fetch {
         if (hasNews) {
             wake();
         }
+    }
+
+    /** Holes count like Kafka's markers, so that a consumer's position reaches the end at once. */
+    private boolean hasEnough() {
+        return replyBytes >= data.minBytes()
+                || (replyBytes + DefaultRecordBatch.RECORD_BATCH_OVERHEAD >= data.minBytes()
+                        && fetches.stream().anyMatch(PartitionFetch::hasOnlyHoles));
     }
 
     private void answer() {
@@ -286,31 +304,55 @@ final class Fetch {
     private void watchLeaders() {
         ClusterMetadata view = services.metadata().view();
         for (PartitionFetch fetch : fetches) {
-            fetch.partitionIn(view)
-                    .ifPresent(partition -> watchLeader(partition, fetch.nextOffset()));
+            fetch.partitionIn(view).ifPresent(partition -> watchLeader(partition, fetch));
         }
     }
 
-    /** A read that has not reached the open segment has nothing to wait for. */
-    private void watchLeader(TopicMetadata partition, long topicOffset) {
+    /**
+     * A read that has not reached the open segment has nothing to wait for, except the change of
+     * the metadata that ends a transaction in an earlier segment.
+     */
+    private void watchLeader(TopicMetadata partition, PartitionFetch fetch) {
+        long topicOffset = fetch.awaitedOffset();
         SegmentMetadata last = partition.lastSegment();
         long base = last.baseOffset().orElse(Long.MAX_VALUE);
         if (topicOffset < base) {
-            waiter.retrySoon();
+            if (!fetch.isHeldBack() || !startsTransaction(partition, topicOffset)) {
+                waiter.retrySoon();
+            }
         } else if (last.leaderNode() != services.nodeId()) {
             services.plane()
                     .watches()
                     .watch(last.leaderNode(), partition.name(), last.number(), topicOffset - base);
+            if (needsPolling(partition)) {
+                waiter.retrySoon();
+            }
         }
+    }
+
+    private static boolean startsTransaction(TopicMetadata partition, long topicOffset) {
+        return partition
+                .transactions()
+                .flatMap(checkpoint -> checkpoint.open().stream().findFirst())
+                .filter(
+                        oldest ->
+                                TopicOffsets.offsetOf(partition, oldest.first())
+                                        .equals(OptionalLong.of(topicOffset)))
+                .isPresent();
+    }
+
+    /** A watch reports only committed entries. */
+    private boolean needsPolling(TopicMetadata partition) {
+        return isolation == Isolation.UNCOMMITTED && partition.transactions().isPresent();
     }
 
     private boolean isWatched(PartitionFetch fetch) {
         TopicMetadata partition = fetch.partitionIn(services.metadata().view()).orElse(null);
-        if (partition == null) {
+        if (partition == null || needsPolling(partition)) {
             return false;
         }
         SegmentMetadata last = partition.lastSegment();
-        long offset = fetch.nextOffset() - last.baseOffset().orElse(Long.MAX_VALUE);
+        long offset = fetch.awaitedOffset() - last.baseOffset().orElse(Long.MAX_VALUE);
         return offset >= 0
                 && services.plane()
                         .watches()

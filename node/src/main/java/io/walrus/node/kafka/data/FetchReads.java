@@ -6,6 +6,7 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.read.TopicReads;
+import io.walrus.node.storage.RecordSink.Isolation;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
@@ -21,8 +22,8 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>A consumer sends its next fetch only when it has processed the last reply, so the node
  * prepares the next few in the meantime. Only compaction changes acknowledged entries, so until its
- * next pass a prepared reply is valid for any consumer that asks for the same offset. Any thread
- * may call.
+ * next pass a prepared reply is valid for any consumer that asks for the same offset and isolation.
+ * Any thread may call.
  */
 final class FetchReads {
 
@@ -33,11 +34,16 @@ final class FetchReads {
     private static final int REPLIES_AHEAD = 3;
 
     /** What to read of a partition: the entries before {@code end}, up to {@code bytesMax}. */
-    record Range(TopicMetadata partition, long end, int bytesMax) {}
+    record Range(TopicMetadata partition, long end, int bytesMax, Isolation isolation) {}
 
-    private record Start(long topicId, Optional<CompactionState> passes, long topicOffset) {
-        Start(TopicMetadata partition, long topicOffset) {
-            this(partition.id(), partition.compaction(), topicOffset);
+    private record Start(
+            long topicId, Optional<CompactionState> passes, long topicOffset, Isolation isolation) {
+        Start(Range range, long topicOffset) {
+            this(
+                    range.partition().id(),
+                    range.partition().compaction(),
+                    topicOffset,
+                    range.isolation());
         }
     }
 
@@ -72,8 +78,8 @@ final class FetchReads {
                 new FetchBuffers(services.memory().budget(NodeMemory.Use.REPLIES).limitBytes() / 2);
     }
 
-    FetchedRecords emptyAt(long topicOffset) {
-        return new FetchedRecords(buffers, topicOffset);
+    FetchedRecords emptyAt(long topicOffset, Isolation isolation) {
+        return new FetchedRecords(buffers, topicOffset, isolation);
     }
 
     /** Returns records that were read ahead in place of empty ones, or else the given records. */
@@ -81,7 +87,7 @@ final class FetchReads {
         Ahead ahead =
                 records.bytes() > 0
                         ? null
-                        : prepared.remove(new Start(range.partition(), records.nextOffset()));
+                        : prepared.remove(new Start(range, records.nextOffset()));
         if (ahead == null) {
             return CompletableFuture.completedStage(records);
         }
@@ -107,7 +113,7 @@ final class FetchReads {
      * Later replies get a smaller share of the memory, so that other partitions get their first.
      */
     private void readAhead(Range range, long topicOffset, int depth, CompletionStage<Void> turn) {
-        var start = new Start(range.partition(), topicOffset);
+        var start = new Start(range, topicOffset);
         long usedBytesMax = budget.limitBytes() / (depth == 1 ? 2 : 8);
         if (!prepared.containsKey(start) && budget.usedBytes() + range.bytesMax() <= usedBytesMax) {
             prepare(range, start, depth * KEEP_MILLIS, turn);
@@ -127,7 +133,7 @@ final class FetchReads {
             ahead.memory.close();
             return;
         }
-        FetchedRecords records = emptyAt(start.topicOffset());
+        FetchedRecords records = emptyAt(start.topicOffset(), range.isolation());
         records.limit(range.bytesMax(), 0, range.end());
         // After a failure, the fetch itself continues at the entry that failed.
         turn.thenCompose(now -> fill(range, records))

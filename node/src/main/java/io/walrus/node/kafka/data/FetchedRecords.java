@@ -4,6 +4,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.storage.EntryHeader;
 import io.walrus.node.storage.RecordSink;
+import io.walrus.node.storage.RecordSink.Isolation;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.record.TimestampType;
@@ -28,6 +29,7 @@ final class FetchedRecords implements RecordSink {
     private static final ByteBuffer NONE = ByteBuffer.allocate(0);
 
     private final FetchBuffers buffers;
+    private final Isolation isolation;
     private ByteBuffer out = NONE;
     private final long fetchOffset;
     private long nextOffset;
@@ -52,7 +54,8 @@ final class FetchedRecords implements RecordSink {
 
     private int at;
 
-    FetchedRecords(FetchBuffers buffers, long fetchOffset) {
+    FetchedRecords(FetchBuffers buffers, long fetchOffset, Isolation isolation) {
+        this.isolation = isolation;
         this.buffers = buffers;
         this.fetchOffset = fetchOffset;
         nextOffset = fetchOffset;
@@ -63,7 +66,7 @@ final class FetchedRecords implements RecordSink {
      *
      * @param firstBytesMax the memory for a first record that is larger, or 0 to refuse such a
      *     record
-     * @param endOffset the end of the partition
+     * @param endOffset where the partition ends for this isolation
      */
     void limit(int bytesMax, long firstBytesMax, long endOffset) {
         this.endOffset = endOffset;
@@ -74,6 +77,11 @@ final class FetchedRecords implements RecordSink {
     /** Sets whether a record without a producer's timestamp has the type {@code LogAppendTime}. */
     void useAppendTime(boolean isLogAppendTime) {
         usesAppendTime = isLogAppendTime;
+    }
+
+    @Override
+    public Isolation isolation() {
+        return isolation;
     }
 
     @Override
@@ -135,8 +143,12 @@ final class FetchedRecords implements RecordSink {
         }
     }
 
+    boolean hasOnlyHoles() {
+        return bytes() == 0 && nextOffset > fetchOffset;
+    }
+
     MemoryRecords build() {
-        if (bytes() == 0 && nextOffset > fetchOffset) {
+        if (hasOnlyHoles()) {
             return holes();
         }
         endBatch();

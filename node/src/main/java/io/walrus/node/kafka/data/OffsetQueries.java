@@ -138,12 +138,16 @@ final class OffsetQueries {
     private CompletionStage<Optional<TimestampSearch.Found>> list(
             PartitionReads.Extent extent, long time, KafkaRequest request) {
         TopicMetadata partition = extent.partition();
+        long end =
+                extent.endFor(
+                        PartitionReads.isolationOf(
+                                request.data(ListOffsetsRequestData.class).isolationLevel()));
         if (time == ListOffsetsRequest.LATEST_TIMESTAMP) {
-            return CompletableFuture.completedStage(bound(extent.end(), partition.lastSegment()));
+            return CompletableFuture.completedStage(bound(end, partition.lastSegment()));
         }
         return time == ListOffsetsRequest.MAX_TIMESTAMP
-                ? search.findLatest(partition, extent.end(), request)
-                : search.find(partition, extent.end(), time, request);
+                ? search.findLatest(partition, end, request)
+                : search.find(partition, end, time, request);
     }
 
     private static Optional<TimestampSearch.Found> bound(

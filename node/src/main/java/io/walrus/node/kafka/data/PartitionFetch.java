@@ -7,6 +7,7 @@ import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.RecordSink.Isolation;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
@@ -56,13 +57,14 @@ final class PartitionFetch {
             FailingRequests outcomes,
             long dueNanos,
             @Nullable String topic,
-            FetchPartition wanted) {
+            FetchPartition wanted,
+            Isolation isolation) {
         this.outcomes = outcomes;
         this.dueNanos = dueNanos;
         this.reads = reads;
         this.topic = topic;
         this.wanted = wanted;
-        this.records = reads.emptyAt(wanted.fetchOffset());
+        this.records = reads.emptyAt(wanted.fetchOffset(), isolation);
         result.setPartitionIndex(wanted.partition()).setHighWatermark(-1);
     }
 
@@ -73,9 +75,23 @@ final class PartitionFetch {
                 : KafkaTopics.partition(view, topic, wanted.partition());
     }
 
-    /** The offset that the next read starts at. */
-    long nextOffset() {
-        return records.nextOffset();
+    /**
+     * The offset at which a new entry would let the next read advance. A consumer that has moved
+     * beyond an open transaction still has to wait for its end.
+     */
+    long awaitedOffset() {
+        return range == null ? records.nextOffset() : Math.min(records.nextOffset(), range.end());
+    }
+
+    /** Whether the latest read has ended at an open transaction. */
+    boolean isHeldBack() {
+        return range != null
+                && range.end() < result.highWatermark()
+                && records.nextOffset() >= range.end();
+    }
+
+    boolean hasOnlyHoles() {
+        return records.hasOnlyHoles();
     }
 
     int bytes() {
@@ -117,7 +133,10 @@ final class PartitionFetch {
                                 requireInRange(extent);
                                 return read(
                                         new FetchReads.Range(
-                                                extent.partition(), extent.end(), bytesMax),
+                                                extent.partition(),
+                                                extent.endFor(records.isolation()),
+                                                bytesMax,
+                                                records.isolation()),
                                         firstBytesMax);
                             })
                     .handle((done, failure) -> endRead(partition, failure));
@@ -174,7 +193,7 @@ final class PartitionFetch {
     private void requireInRange(PartitionReads.Extent extent) {
         long start = extent.start();
         long end = extent.end();
-        result.setHighWatermark(end).setLastStableOffset(end).setLogStartOffset(start);
+        result.setHighWatermark(end).setLastStableOffset(extent.stable()).setLogStartOffset(start);
         if (records.nextOffset() < start || records.nextOffset() > end) {
             throw Errors.OFFSET_OUT_OF_RANGE.exception();
         }

@@ -1,19 +1,22 @@
 package io.walrus.node.kafka.data;
 
 import io.vertx.core.Future;
-import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.participant.PartitionStatus;
 import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.RecordSink.Isolation;
 import io.walrus.node.storage.StoredTopic;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -31,8 +34,24 @@ final class PartitionReads {
     /** Each further attempt means that the partition has changed again. */
     private static final int ATTEMPTS_MAX = 4;
 
-    /** The topic offsets {@code [start, end)} that a partition's leader has confirmed. */
-    record Extent(TopicMetadata partition, long start, long end) {}
+    /**
+     * The topic offsets {@code [start, end)} that a partition's leader has confirmed.
+     *
+     * @param stable the last stable offset
+     * @param open the open transactions
+     */
+    record Extent(
+            TopicMetadata partition,
+            long start,
+            long stable,
+            long end,
+            List<PartitionStatus.Open> open) {
+
+        /** Where the partition ends for a consumer. */
+        long endFor(Isolation isolation) {
+            return isolation == Isolation.COMMITTED ? stable : end;
+        }
+    }
 
     private final KafkaServices services;
     private final KafkaRequest request;
@@ -41,6 +60,13 @@ final class PartitionReads {
     PartitionReads(KafkaServices services, KafkaRequest request) {
         this.services = services;
         this.request = request;
+    }
+
+    /** Translates the isolation level of a request. */
+    static Isolation isolationOf(byte level) {
+        return level == IsolationLevel.READ_UNCOMMITTED.id()
+                ? Isolation.UNCOMMITTED
+                : Isolation.COMMITTED;
     }
 
     /** Completes on the event loop, with whether this node has caught up with the metadata. */
@@ -104,18 +130,48 @@ final class PartitionReads {
         if (partition.lastSegment().leaderNode() != services.nodeId()) {
             return askLeader(partition, needsCurrent);
         }
-        return services.plane()
-                .reads()
-                .endHere(partition)
-                .thenApply(end -> new Extent(partition, TopicOffsets.startOf(partition), end))
+        return statusHere(partition)
+                .thenCompose(status -> extentIn(status, partition, needsCurrent))
                 .exceptionallyCompose(rollsOver -> askLeader(partition, needsCurrent));
+    }
+
+    private CompletionStage<PartitionStatus> statusHere(TopicMetadata partition) {
+        if (partition.transactions().isEmpty()) {
+            return services.plane()
+                    .reads()
+                    .endHere(partition)
+                    .thenApply(end -> allStable(TopicOffsets.startOf(partition), end));
+        }
+        CompletionStage<PartitionStatus> status =
+                services.plane().partitionTransactions().status(partition);
+        // A new leader first has to learn the open transactions of its predecessor.
+        return status.toCompletableFuture().isDone()
+                ? status
+                : briefly(
+                                () -> Future.fromCompletionStage(status),
+                                "a replica of " + partition.name())
+                        .toCompletionStage();
+    }
+
+    /** The leader of a partition without transactions may be too old to know TXSTATE. */
+    private Future<PartitionStatus> statusAtLeader(TopicMetadata partition) {
+        StoredTopic topic = StoredTopic.of(partition);
+        return partition.transactions().isPresent()
+                ? services.transactions().status(topic)
+                : services.dataPlane()
+                        .offsets(topic)
+                        .map(offsets -> allStable(offsets.start(), offsets.end()));
+    }
+
+    private static PartitionStatus allStable(long start, long end) {
+        return new PartitionStatus(start, end, end, List.of());
     }
 
     /** The data plane holds the question until the partition has a leader that can answer it. */
     private CompletionStage<Extent> askLeader(TopicMetadata partition, boolean needsCurrent) {
         StoredTopic topic = StoredTopic.of(partition);
-        CompletionStage<OffsetRange> answered =
-                briefly(() -> services.dataPlane().offsets(topic), "the leader of " + topic)
+        CompletionStage<PartitionStatus> answered =
+                briefly(() -> statusAtLeader(partition), "the leader of " + topic)
                         .toCompletionStage();
         if (needsCurrent) {
             answered =
@@ -130,12 +186,26 @@ final class PartitionReads {
                                                         return offsets;
                                                     }));
         }
-        return answered.thenApply(offsets -> extentIn(offsets, latest(topic)));
+        return answered.thenCompose(status -> extentIn(status, partition, needsCurrent));
     }
 
-    private static Extent extentIn(OffsetRange offsets, TopicMetadata partition) {
-        long start = Math.max(offsets.start(), TopicOffsets.startOf(partition));
-        return new Extent(partition, start, Math.max(start, offsets.end()));
+    /**
+     * Asks again if the partition's first transaction has begun since it was {@code asked} about.
+     */
+    private CompletionStage<Extent> extentIn(
+            PartitionStatus status, TopicMetadata asked, boolean needsCurrent) {
+        TopicMetadata partition = latest(StoredTopic.of(asked));
+        if (asked.transactions().isEmpty() && partition.transactions().isPresent()) {
+            return askLeader(partition, needsCurrent);
+        }
+        long start = Math.max(status.start(), TopicOffsets.startOf(partition));
+        return CompletableFuture.completedStage(
+                new Extent(
+                        partition,
+                        start,
+                        Math.max(start, status.stable()),
+                        Math.max(start, status.end()),
+                        status.open()));
     }
 
     private <T> Future<T> briefly(Supplier<Future<T>> wait, String asked) {

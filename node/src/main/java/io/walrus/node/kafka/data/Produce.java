@@ -2,6 +2,7 @@ package io.walrus.node.kafka.data;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.append.AppendResult;
@@ -10,13 +11,16 @@ import io.walrus.node.kafka.api.KafkaReply;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
+import io.walrus.node.kafka.api.KafkaTransactions;
 import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.InTransaction;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,6 +41,7 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +62,9 @@ final class Produce {
 
     /** The first version whose reply can name the current leader. */
     private static final int VERSION_WITH_LEADERS = 10;
+
+    /** The first version that needs no AddPartitionsToTxn. */
+    private static final int VERSION_THAT_JOINS = 12;
 
     private final KafkaServices services;
     private final KafkaRequest request;
@@ -106,7 +114,7 @@ final class Produce {
                 unstarted.add(new Unstarted(topic.name(), batch, result, turn));
             }
         }
-        if (unstarted.stream().anyMatch(this::needsCurrentView)) {
+        if (isTooEarlyForTransaction() || unstarted.stream().anyMatch(this::needsCurrentView)) {
             request.holdsBack().accept(true);
             var unused = new PartitionReads(services, request).catchUp().thenRun(this::startLate);
         } else {
@@ -122,6 +130,15 @@ final class Produce {
         return KafkaTopics.partition(partitions.view(), batch.topic(), batch.data().index())
                 .map(this::prefersRedirect)
                 .orElse(true);
+    }
+
+    private boolean isTooEarlyForTransaction() {
+        return transactionalId() != null
+                && partitions.view().featureLevel() < FeatureLevel.RECOVERY;
+    }
+
+    private @Nullable String transactionalId() {
+        return request.data(ProduceRequestData.class).transactionalId();
     }
 
     /** franz-go follows a redirect at once and reports nothing, but ignores any other hint. */
@@ -223,6 +240,10 @@ final class Produce {
         if (request.data(ProduceRequestData.class).acks() == -1) {
             InSyncReplicas.require(partition, services);
         }
+        if (records.firstBatch().isTransactional() && isTooEarlyForTransaction()) {
+            throw Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT.exception(
+                    "transactions are not enabled yet; upgrade all nodes, and then run 'walrus cluster upgrade'");
+        }
         if (records.firstBatch().hasProducerId()) {
             if (prefersRedirect(partition)) {
                 throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
@@ -244,7 +265,11 @@ final class Produce {
                                     measured.convert(
                                             BatchRules.of(partition, services), decompression);
                             result.setLogStartOffset(TopicOffsets.startOf(partition));
-                            return next.turn().store(partition, requestOf(batch, partition));
+                            return next.turn()
+                                    .store(
+                                            partition,
+                                            inTransaction(
+                                                    requestOf(batch, partition), measured.batch()));
                         })
                 .whenComplete(
                         (outcome, failure) ->
@@ -255,6 +280,16 @@ final class Produce {
     private AppendRequest requestOf(ProducedBatch batch, TopicMetadata partition) {
         var append = AppendRequest.ofRecords(batch.records(), batch.first(), partition.id());
         return isAcknowledged() ? append.needingOffset() : append;
+    }
+
+    private AppendRequest inTransaction(AppendRequest append, RecordBatch batch) {
+        if (!batch.isTransactional()) {
+            return append;
+        }
+        TransactionalProducer producer =
+                KafkaTransactions.producerOf(
+                        request, transactionalId(), batch.producerId(), batch.producerEpoch());
+        return append.in(new InTransaction.Sent(producer, request.version() >= VERSION_THAT_JOINS));
     }
 
     private boolean isAcknowledged() {
@@ -327,7 +362,7 @@ final class Produce {
                 : errorOf(code);
     }
 
-    private static Errors errorOf(ErrorCode code) {
+    private Errors errorOf(ErrorCode code) {
         return switch (code) {
             case NO_LEADER, STOPPING -> Errors.NOT_LEADER_OR_FOLLOWER;
             case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
@@ -337,7 +372,11 @@ final class Produce {
             case STORAGE_FULL, STORAGE_FAILED -> Errors.KAFKA_STORAGE_ERROR;
             case UNKNOWN, TIMED_OUT, BUSY -> Errors.REQUEST_TIMED_OUT;
             case UNSUPPORTED -> Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT;
-            default -> Errors.UNKNOWN_SERVER_ERROR;
+            default ->
+                    transactionalId() == null
+                            ? Errors.UNKNOWN_SERVER_ERROR
+                            : KafkaTransactions.errorOfChange(code)
+                                    .orElse(Errors.UNKNOWN_SERVER_ERROR);
         };
     }
 

@@ -35,9 +35,6 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
     /** The buffer objects that refer to one record on its way to the log. */
     private static final int OBJECT_BYTES = 128;
 
-    /** The most by which a record grows: the room for its header, and its timestamp. */
-    private static final int GROWTH_BYTES = Payloads.ROOM_BYTES + Long.BYTES;
-
     /**
      * A batch that is checked and measured, but not converted yet. Its methods throw an {@link
      * org.apache.kafka.common.errors.ApiException} with the error for the producer.
@@ -54,7 +51,7 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
 
         /** An estimate of the heap that the converted records occupy. */
         long convertedBytes() {
-            return size.bytes + (long) count * (GROWTH_BYTES + OBJECT_BYTES);
+            return size.bytes + (long) count * (growthBytes(batch) + OBJECT_BYTES);
         }
 
         /**
@@ -125,9 +122,19 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
         }
     }
 
+    private static int roomBytes(DefaultRecordBatch batch) {
+        return batch.isTransactional() ? Payloads.TRANSACTIONAL_ROOM_BYTES : Payloads.ROOM_BYTES;
+    }
+
+    /** The most by which a record grows: the room for its header, and its timestamp. */
+    private static int growthBytes(DefaultRecordBatch batch) {
+        return roomBytes(batch) + Long.BYTES;
+    }
+
     private static int countOf(DefaultRecordBatch batch) {
-        if (batch.isControlBatch() || batch.isTransactional()) {
-            throw new InvalidRecordException("Walrus does not support transactions");
+        if (batch.isControlBatch()) {
+            throw new InvalidRecordException(
+                    "expected records, found a control batch; end a transaction with EndTxn");
         }
         int count = batch.countOrNull();
         long offsets = batch.lastOffset() - batch.baseOffset() + 1;
@@ -163,13 +170,14 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
         ByteBuffer out =
                 ByteBuffer.allocate(
                         in.remaining()
-                                + count * GROWTH_BYTES
+                                + count * growthBytes(batch)
                                 + negative * NegativeTimestamps.BYTES_MAX);
         int end = in.limit();
+        int roomBytes = roomBytes(batch);
         for (int i = 0; i < count; i++) {
             int length = checked(ByteUtils.readVarint(in), in);
             in.limit(in.position() + length);
-            int start = out.position() + Payloads.ROOM_BYTES;
+            int start = out.position() + roomBytes;
             convertRecord(in, out.position(start), baseTimestamp, keepsTimestamps);
             rules.checkRecord(out.position() - start, sentBytes);
             if (!keepsTimestamps) {

@@ -14,6 +14,7 @@ import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.storage.EntryHeader;
 import io.walrus.node.storage.ReadResult;
 import io.walrus.node.storage.RecordSink;
+import io.walrus.node.storage.RecordSink.Isolation;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.NodeMemory;
@@ -349,6 +350,12 @@ final class TimestampSearch {
                 throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
             }
             request.eventLoop().execute(this::step);
+        }
+
+        /** As in Kafka, a search can find an aborted record, which the consumer then skips. */
+        @Override
+        public Isolation isolation() {
+            return Isolation.UNCOMMITTED;
         }
 
         @Override

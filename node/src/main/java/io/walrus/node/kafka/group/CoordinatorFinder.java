@@ -3,14 +3,18 @@ package io.walrus.node.kafka.group;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.kafka.api.KafkaTransactions;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.topic.NewTopic;
+import io.walrus.node.transaction.Transactions;
 import io.walrus.node.wait.Waiters;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
@@ -26,7 +31,9 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 import org.jspecify.annotations.Nullable;
 
-/** Answers FindCoordinator, and creates the offsets topic for the first group. */
+/**
+ * Answers FindCoordinator, and creates the internal topic for the first group or transactional id.
+ */
 final class CoordinatorFinder {
 
     private static final long BROKER_MILLIS_MAX = 500;
@@ -34,6 +41,8 @@ final class CoordinatorFinder {
     private final KafkaServices services;
     private final FailureLog failedCreations =
             new FailureLog(() -> "creating " + OffsetsTopic.NAME);
+    private final FailureLog failedPreparations =
+            new FailureLog(() -> "creating " + TopicKind.TRANSACTIONS_TOPIC);
 
     /** The latest attempt to create the topic, guarded by this object's lock. */
     private @Nullable CompletableFuture<Reply> creation;
@@ -44,6 +53,9 @@ final class CoordinatorFinder {
 
     CompletionStage<FindCoordinatorResponseData> find(KafkaRequest request) {
         var data = request.data(FindCoordinatorRequestData.class);
+        if (data.keyType() == CoordinatorType.TRANSACTION.id()) {
+            return findForTransactions(request);
+        }
         if (data.keyType() != CoordinatorType.GROUP.id()) {
             return CompletableFuture.completedStage(answer(request, key -> refuse(data.keyType())));
         }
@@ -100,21 +112,66 @@ final class CoordinatorFinder {
                 .toList();
     }
 
-    /**
-     * After CLUSTER_AUTHORIZATION_FAILED, both the Java producer and librdkafka give up at once and
-     * show the message.
-     */
-    private static Coordinator refuse(byte keyType) {
-        if (keyType == CoordinatorType.TRANSACTION.id()) {
-            return error(
-                    Errors.CLUSTER_AUTHORIZATION_FAILED,
-                    "Walrus does not support transactions; remove transactional.id from the producer's configuration");
+    private CompletionStage<FindCoordinatorResponseData> findForTransactions(KafkaRequest request) {
+        return services.transactions()
+                .prepare()
+                .map(Reply.ok())
+                .otherwise(Refusals::of)
+                .map(
+                        prepared -> {
+                            if (prepared instanceof Reply.Err err) {
+                                failedPreparations.failed(err.message());
+                            } else {
+                                failedPreparations.succeeded();
+                            }
+                            return answer(
+                                    request, id -> transactionCoordinator(request, id, prepared));
+                        })
+                .toCompletionStage();
+    }
+
+    /** Any broker can serve a producer, but the coordinator's own node saves a hop. */
+    private Coordinator transactionCoordinator(KafkaRequest request, String id, Reply prepared) {
+        try {
+            // An administrator needs the coordinator to describe the id.
+            if (!request.rights().mayAdministerAll()) {
+                KafkaTransactions.checkedId(request, id);
+            }
+        } catch (ApiException refused) {
+            return error(Errors.forException(refused), String.valueOf(refused.getMessage()));
         }
+        if (prepared instanceof Reply.Err err) {
+            // With this code, the Java producer and librdkafka give up at once and show the
+            // message.
+            return err.code() == ErrorCode.UNSUPPORTED
+                    ? error(Errors.CLUSTER_AUTHORIZATION_FAILED, err.message())
+                    : unavailable(err.message());
+        }
+        ClusterMetadata view = services.metadata().view();
+        return view.topic(Transactions.topicOf(Transactions.coordinatorOf(id)))
+                .flatMap(partition -> services.brokers().leader(view, partition))
+                .map(CoordinatorFinder::at)
+                .orElseGet(
+                        () ->
+                                unavailable(
+                                        "the transactional id has no coordinator at the moment; try again"));
+    }
+
+    private static Coordinator at(Node broker) {
+        return new Coordinator()
+                .setNodeId(broker.id())
+                .setHost(broker.host())
+                .setPort(broker.port())
+                .setErrorMessage(null);
+    }
+
+    private static Coordinator refuse(byte keyType) {
         return error(
                 Errors.INVALID_REQUEST,
                 keyType == CoordinatorType.SHARE.id()
                         ? "Walrus does not support share groups; use a consumer group"
-                        : "expected key type 0 for a consumer group, got " + keyType);
+                        : "expected key type 0 for a consumer group or 1 for a transactional id, got "
+                                + keyType);
     }
 
     private CompletionStage<Reply> createTopic() {
@@ -165,13 +222,7 @@ final class CoordinatorFinder {
         }
         return brokers.stream()
                 .filter(broker -> broker.id() == leader)
-                .map(
-                        broker ->
-                                new Coordinator()
-                                        .setNodeId(leader)
-                                        .setHost(broker.host())
-                                        .setPort(broker.port())
-                                        .setErrorMessage(null))
+                .map(CoordinatorFinder::at)
                 .findFirst()
                 .orElseGet(
                         () ->

@@ -234,6 +234,7 @@ final class Coordinators implements AutoCloseable {
             shards.put(stored, shard);
             stored.log().ended().thenRunAsync(() -> unload(stored), thread);
         }
+        shard.followMarkers();
         return shard;
     }
 

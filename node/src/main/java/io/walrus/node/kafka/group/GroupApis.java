@@ -1,8 +1,13 @@
 package io.walrus.node.kafka.group;
 
+import io.vertx.core.Future;
+import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.kafka.api.KafkaApi;
 import io.walrus.node.kafka.api.KafkaServices;
+import io.walrus.node.storage.StoredTopic;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
@@ -43,6 +48,12 @@ public final class GroupApis implements AutoCloseable {
                         KafkaApi.of(
                                 ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, members::consumerHeartbeat),
                         KafkaApi.of(ApiKeys.OFFSET_COMMIT, 2, 10, offsets::commit),
+                        KafkaApi.of(
+                                ApiKeys.TXN_OFFSET_COMMIT,
+                                0,
+                                5,
+                                new TransactionalCommits(coordinators, offsets, services.metadata())
+                                        ::commit),
                         KafkaApi.query(ApiKeys.OFFSET_FETCH, 1, 10, offsets::fetch),
                         KafkaApi.of(ApiKeys.OFFSET_DELETE, 0, 0, offsets::delete),
                         KafkaApi.query(ApiKeys.LIST_GROUPS, 0, 5, admin::list),
@@ -54,6 +65,27 @@ public final class GroupApis implements AutoCloseable {
 
     public List<KafkaApi> apis() {
         return apis;
+    }
+
+    /** Returns the partition that stores a group's offsets, and creates it if necessary. */
+    public static Future<StoredTopic> offsetsPartitionOf(KafkaServices services, String group) {
+        Supplier<Optional<StoredTopic>> known =
+                () ->
+                        CommittedOffsets.partition(
+                                        services.metadata().view(),
+                                        CommittedOffsets.partitionOf(group))
+                                .map(StoredTopic::of);
+        return known.get()
+                .map(Future::succeededFuture)
+                .orElseGet(
+                        () ->
+                                Future.fromCompletionStage(CoordinatorFinder.createTopic(services))
+                                        .map(
+                                                created ->
+                                                        known.get()
+                                                                .orElseThrow(
+                                                                        CommittedOffsets
+                                                                                ::unknownTopic)));
     }
 
     /** Fails the requests that are waiting. Blocks briefly. */

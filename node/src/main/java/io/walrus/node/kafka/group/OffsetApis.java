@@ -49,11 +49,18 @@ final class OffsetApis {
     private static final int SMALL_METADATA_LENGTH = 64;
 
     /** A topic of a request, with the error that applies to all of its partitions. */
-    private record Found(String name, Uuid id, int partitions, Errors error) {
+    record Found(String name, Uuid id, int partitions, Errors error) {
         Errors errorOf(int index) {
             return error == Errors.NONE && (index < 0 || index >= partitions)
                     ? Errors.UNKNOWN_TOPIC_OR_PARTITION
                     : error;
+        }
+
+        Errors errorOfCommit(int index, String text) {
+            return errorOf(index) == Errors.NONE
+                            && text.length() > ShardFactory.CONFIG.offsetMetadataMaxSize()
+                    ? Errors.OFFSET_METADATA_TOO_LARGE
+                    : errorOf(index);
         }
     }
 
@@ -102,11 +109,7 @@ final class OffsetApis {
             var valid = new OffsetCommitRequestTopic().setName(found.name()).setTopicId(found.id());
             for (OffsetCommitRequestPartition partition : topic.partitions()) {
                 String text = Objects.requireNonNullElse(partition.committedMetadata(), "");
-                Errors error = found.errorOf(partition.partitionIndex());
-                if (error == Errors.NONE
-                        && text.length() > ShardFactory.CONFIG.offsetMetadataMaxSize()) {
-                    error = Errors.OFFSET_METADATA_TOO_LARGE;
-                }
+                Errors error = found.errorOfCommit(partition.partitionIndex(), text);
                 if (error != Errors.NONE) {
                     response.addPartition(
                             topic.topicId(), topic.name(), partition.partitionIndex(), error);
@@ -144,8 +147,7 @@ final class OffsetApis {
     }
 
     /** Returns whether a commit needs no more memory than the offset that it replaces. */
-    private static boolean replacesStored(
-            Shard shard, String group, Partition partition, String text) {
+    static boolean replacesStored(Shard shard, String group, Partition partition, String text) {
         return shard.stored()
                 .offset(group, partition)
                 .filter(
@@ -257,8 +259,25 @@ final class OffsetApis {
                                                                             .INVALID_OFFSET));
             response.topics().removeIf(topic -> topic.partitions().isEmpty());
         }
+        if (((OffsetFetchRequest) request.body()).requireStable()) {
+            response.topics().forEach(topic -> hideUnstable(shard, group.groupId(), topic));
+        }
         response.topics().addAll(refused);
         return response;
+    }
+
+    private static void hideUnstable(Shard shard, String group, OffsetFetchResponseTopics topic) {
+        for (OffsetFetchResponsePartitions result : topic.partitions()) {
+            int index = result.partitionIndex();
+            if (0 <= index
+                    && index < Partition.COUNT_MAX
+                    && !shard.isStable(group, new Partition(topic.name(), index))) {
+                result.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code())
+                        .setCommittedOffset(OffsetFetchResponse.INVALID_OFFSET)
+                        .setCommittedLeaderEpoch(-1)
+                        .setMetadata("");
+            }
+        }
     }
 
     /** Kafka's coordinator compares topic ids only for the partitions that a request names. */
@@ -329,7 +348,7 @@ final class OffsetApis {
     }
 
     /** Looks a topic up by its id if the request has one, and by its name otherwise. */
-    private Found find(String name, Uuid id, Predicate<String> isAllowed) {
+    Found find(String name, Uuid id, Predicate<String> isAllowed) {
         ClusterMetadata view = metadata.view();
         boolean isById = !id.equals(Uuid.ZERO_UUID);
         Optional<TopicMetadata> topic =

@@ -4,8 +4,13 @@ import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.OffsetsState;
 import io.walrus.node.commit.StateRecord;
 import io.walrus.node.commit.StoredOffsets;
+import io.walrus.node.kafka.api.KafkaTransactions;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.InTransaction;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.TransactionalProducer;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -90,6 +95,7 @@ final class Shard {
         List<StateRecord> records =
                 offsets.state().records().stream()
                         .filter(record -> !(record instanceof StateRecord.Config))
+                        .filter(record -> !(record instanceof StateRecord.Pending))
                         .toList();
         var rejected = new HashSet<String>();
         Shard shard;
@@ -107,9 +113,15 @@ final class Shard {
         if (!removals.isEmpty()) {
             offsets.write(removals);
         }
-        shard.tasks.onResult(shard::store);
+        shard.tasks.onResult(shard::afterTask);
         shard.kafka.onLoaded(image);
         return shard;
+    }
+
+    /** Offsets must reach Kafka's coordinator even without requests, or they would never expire. */
+    private void afterTask(CoordinatorResult<Void, CoordinatorRecord> result) {
+        store(result);
+        followMarkers();
     }
 
     private void restore(List<StateRecord> records, Set<String> rejected) {
@@ -166,6 +178,53 @@ final class Shard {
         return offsets.state().topicsOf(group).stream().allMatch(mayUse);
     }
 
+    /**
+     * Kafka's coordinator never sees a pending offset, because markers must also work on a node
+     * without it. It learns here which ones they have committed.
+     */
+    void followMarkers() {
+        for (CommittedOffset offset : offsets.takeCommitted()) {
+            replay(KafkaRecords.toKafka(offset, image::idOf));
+            removal(offset, image, Set.of())
+                    .map(removed -> KafkaRecords.toKafka(removed, image::idOf))
+                    .ifPresent(removed -> store(new CoordinatorResult<>(List.of(removed))));
+        }
+    }
+
+    /** See {@link StoredOffsets#isStable}. */
+    boolean isStable(String group, Partition partition) {
+        return offsets.isStable(group, partition);
+    }
+
+    /** The time with which a commit is dated. */
+    long currentTimeMillis() {
+        return tasks.currentTimeMillis();
+    }
+
+    /** See {@link StoredOffsets#enlist}. */
+    CompletionStage<InTransaction.Enlisted> enlist(TransactionalProducer producer, boolean joins) {
+        return offsets.enlist(producer, joins)
+                .handleAsync(
+                        (enlisted, failure) -> {
+                            if (isUnloaded) {
+                                throw Errors.NOT_COORDINATOR.exception();
+                            }
+                            if (failure != null) {
+                                throw KafkaTransactions.errorOfChange(Refusals.of(failure).code())
+                                        .orElse(Errors.COORDINATOR_NOT_AVAILABLE)
+                                        .exception();
+                            }
+                            return enlisted;
+                        },
+                        thread);
+    }
+
+    /** Stores offsets that take effect if a transaction commits. */
+    CompletionStage<Void> storePending(
+            InTransaction.Enlisted enlisted, List<CommittedOffset> pending) {
+        return after(offsets.writePending(enlisted, pending), new CoordinatorResult<>(List.of()));
+    }
+
     /** Returns what was read from the state, once that is stored and known to be current. */
     <T> CompletionStage<T> confirm(T answer) {
         return store(new CoordinatorResult<>(List.of(), answer));
@@ -173,8 +232,11 @@ final class Shard {
 
     /** Applies and stores the records of an operation, and then returns its response. */
     <T> CompletionStage<T> store(CoordinatorResult<T, CoordinatorRecord> result) {
-        CompletionStage<Void> stored =
-                result.records().isEmpty() ? offsets.confirmed() : write(result);
+        return after(result.records().isEmpty() ? offsets.confirmed() : write(result), result);
+    }
+
+    private <T> CompletionStage<T> after(
+            CompletionStage<Void> stored, CoordinatorResult<T, CoordinatorRecord> result) {
         return stored.handleAsync(
                 (done, failure) -> {
                     if (offsets.log().isBroken()) {
@@ -211,7 +273,7 @@ final class Shard {
         }
     }
 
-    /** The offset in the log matters only for transactions. */
+    /** The offset in the log matters only for pending offsets. */
     private void replay(CoordinatorRecord record) {
         kafka.replay(0, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, record);
     }
@@ -236,6 +298,7 @@ final class Shard {
         if (isUnloaded) {
             return;
         }
+        followMarkers();
         image = next;
         kafka.onMetadataUpdate(delta, next);
         List<GroupCoordinatorShard.DeletedTopic> deleted =

@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.lease.LeaseHolder;
@@ -229,7 +230,9 @@ public final class DataPlaneWiring {
                         scheduler,
                         store.clock()::latestMillis);
         this.committedOffsets =
-                new CommittedOffsets(coordinators, self.nodeId(), metadata, liveNodes);
+                new CommittedOffsets(
+                        coordinators, self.nodeId(), metadata, liveNodes, participants);
+        participants.register(TopicKind.KAFKA_OFFSETS, committedOffsets);
         this.groups =
                 new Groups(
                         coordinators,

@@ -396,7 +396,9 @@ class AdminApisTest {
         assertThatThrownBy(() -> admin.describeAcls(AclBindingFilter.ANY).values().get())
                 .hasCauseInstanceOf(SecurityDisabledException.class)
                 .hasMessageContaining("tokens file");
-        assertFails(admin.listTransactions().all(), UnsupportedVersionException.class);
+        assertFails(
+                admin.describeDelegationToken().delegationTokens(),
+                UnsupportedVersionException.class);
     }
 
     @Test

@@ -18,6 +18,8 @@ import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
@@ -156,9 +158,12 @@ final class BatchConversionTest {
         assertThatThrownBy(
                         () ->
                                 Batches.produce(
-                                        MemoryRecords.withTransactionalRecords(
-                                                Compression.NONE, 1, (short) 0, 0, RECORDS)))
-                .hasMessageContaining("does not support transactions");
+                                        MemoryRecords.withEndTransactionMarker(
+                                                1,
+                                                (short) 0,
+                                                new EndTransactionMarker(
+                                                        ControlRecordType.COMMIT, 0))))
+                .hasMessageContaining("found a control batch");
     }
 
     private static long producer(long id, int epoch) {

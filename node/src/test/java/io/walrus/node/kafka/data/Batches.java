@@ -2,6 +2,7 @@ package io.walrus.node.kafka.data;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.EntryHeader;
+import io.walrus.node.storage.RecordSink;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
@@ -67,7 +68,11 @@ final class Batches {
     }
 
     static MemoryRecords fetch(ProducedBatch batch, int bytesMax) {
-        var fetched = new FetchedRecords(new FetchBuffers(FetchBuffers.POOLED_BYTES), 40);
+        var fetched =
+                new FetchedRecords(
+                        new FetchBuffers(FetchBuffers.POOLED_BYTES),
+                        40,
+                        RecordSink.Isolation.COMMITTED);
         fetched.limit(bytesMax, Long.MAX_VALUE, Long.MAX_VALUE / 1_000_000);
         fetched.startBatch(40, 3);
         long offset = 0;

@@ -2,6 +2,7 @@ package io.walrus.node.kafka.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.node.storage.RecordSink;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
@@ -34,7 +35,7 @@ class FetchBuffersTest {
 
     @Test
     void recordsGiveTheirBufferBackOnce() {
-        var records = new FetchedRecords(buffers, 0);
+        var records = new FetchedRecords(buffers, 0, RecordSink.Isolation.COMMITTED);
         records.limit(LARGE, 0, 1_000);
         records.offer(0, 0, ByteBuffer.allocate(1_000));
         assertThat(records.build().buffer().isDirect()).isTrue();

@@ -183,12 +183,6 @@ final class KafkaGroupsTest {
     }
 
     @Test
-    void transactionalProducerFailsWithTheReason() {
-        assertThatThrownBy(CLUSTER.producer("transactional.id", "tx")::initTransactions)
-                .hasStackTraceContaining("Walrus does not support transactions");
-    }
-
-    @Test
     void shareConsumerFailsWithTheReason() {
         Map<String, Object> config =
                 Map.of("bootstrap.servers", CLUSTER.bootstrapServers(), "group.id", "queue");

@@ -69,6 +69,11 @@ final class OneBroker implements AutoCloseable {
         public boolean mayAdministerAll() {
             return adminPrefix.isEmpty();
         }
+
+        @Override
+        public boolean mayUseTransactionalId(String id) {
+            return !id.equals("forbidden");
+        }
     }
 
     final OneCoordinator node = new OneCoordinator();

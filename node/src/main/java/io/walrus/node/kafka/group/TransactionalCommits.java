@@ -1,0 +1,153 @@
+package io.walrus.node.kafka.group;
+
+import io.walrus.metadata.MetadataService;
+import io.walrus.node.commit.CommittedOffset;
+import io.walrus.node.commit.OffsetsState;
+import io.walrus.node.kafka.api.KafkaRequest;
+import io.walrus.node.kafka.api.KafkaTransactions;
+import io.walrus.node.storage.InTransaction;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.TransactionalProducer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
+import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
+
+/** TxnOffsetCommit, whose offsets stay pending until their transaction ends. */
+final class TransactionalCommits {
+
+    /** The first version that needs no AddOffsetsToTxn. */
+    private static final int VERSION_THAT_JOINS = 5;
+
+    /** Clients with an older version give up after {@code COORDINATOR_LOAD_IN_PROGRESS}. */
+    private static final int VERSION_WITH_LOADING = 2;
+
+    private final Coordinators coordinators;
+    private final OffsetApis offsets;
+    private final MetadataService metadata;
+
+    TransactionalCommits(Coordinators coordinators, OffsetApis offsets, MetadataService metadata) {
+        this.coordinators = coordinators;
+        this.offsets = offsets;
+        this.metadata = metadata;
+    }
+
+    CompletionStage<TxnOffsetCommitResponseData> commit(KafkaRequest request) {
+        var data = request.data(TxnOffsetCommitRequestData.class);
+        TransactionalProducer producer =
+                KafkaTransactions.producerOf(
+                        request, data.transactionalId(), data.producerId(), data.producerEpoch());
+        if (data.groupId().isEmpty()) {
+            throw Errors.INVALID_GROUP_ID.exception();
+        }
+        Function<Shard, CompletionStage<TxnOffsetCommitResponseData>> work =
+                shard ->
+                        shard.enlist(producer, request.version() >= VERSION_THAT_JOINS)
+                                .thenCompose(enlisted -> commit(shard, request, enlisted));
+        // The client may have learned of a new topic or partition from another node.
+        CompletionStage<Boolean> known =
+                data.topics().stream().allMatch(this::isKnown)
+                        ? CompletableFuture.completedStage(true)
+                        : metadata.catchUp();
+        return known.thenCompose(
+                        isUpToDate ->
+                                coordinators.run(
+                                        ApiKeys.TXN_OFFSET_COMMIT,
+                                        data.groupId(),
+                                        request.rights()::mayRead,
+                                        work))
+                .exceptionally(
+                        failure ->
+                                TxnOffsetCommitRequest.getErrorResponse(
+                                        data, errorOf(failure, request.version())));
+    }
+
+    private static Errors errorOf(Throwable failure, int version) {
+        Errors error = Errors.forException(failure);
+        return error == Errors.COORDINATOR_LOAD_IN_PROGRESS && version < VERSION_WITH_LOADING
+                ? Errors.COORDINATOR_NOT_AVAILABLE
+                : error;
+    }
+
+    private boolean isKnown(TxnOffsetCommitRequestTopic topic) {
+        OffsetApis.Found found = offsets.find(topic.name(), Uuid.ZERO_UUID, name -> true);
+        return topic.partitions().stream()
+                .allMatch(partition -> found.errorOf(partition.partitionIndex()) == Errors.NONE);
+    }
+
+    /**
+     * The member is checked in the same task that queues its offsets, so no rebalance comes
+     * between.
+     */
+    private CompletionStage<TxnOffsetCommitResponseData> commit(
+            Shard shard, KafkaRequest request, InTransaction.Enlisted enlisted) {
+        var data = request.data(TxnOffsetCommitRequestData.class);
+        // For a producer outside any group, Kafka would only create a group that nothing accounts
+        // for.
+        if (data.generationId() >= 0 || shard.stored().contains(data.groupId())) {
+            shard.kafka().commitTransactionalOffset(request.context(), data);
+        }
+        var response = new TxnOffsetCommitResponse.Builder();
+        var accepted = new ArrayList<CommittedOffset>();
+        for (TxnOffsetCommitRequestTopic topic : data.topics()) {
+            OffsetApis.Found found =
+                    offsets.find(topic.name(), Uuid.ZERO_UUID, request.rights()::mayRead);
+            for (TxnOffsetCommitRequestPartition sent : topic.partitions()) {
+                String text = Objects.requireNonNullElse(sent.committedMetadata(), "");
+                Errors error = found.errorOfCommit(sent.partitionIndex(), text);
+                response.addPartition(topic.name(), sent.partitionIndex(), error);
+                if (error == Errors.NONE) {
+                    accepted.add(
+                            new CommittedOffset(
+                                    data.groupId(),
+                                    new Partition(topic.name(), sent.partitionIndex()),
+                                    found.id().getLeastSignificantBits(),
+                                    sent.committedOffset(),
+                                    sent.committedLeaderEpoch(),
+                                    text,
+                                    shard.currentTimeMillis(),
+                                    -1));
+                }
+            }
+        }
+        return accepted.isEmpty()
+                ? CompletableFuture.completedStage(response.build().data())
+                : store(shard, request, enlisted, accepted)
+                        .thenApply(stored -> response.build().data());
+    }
+
+    /**
+     * A pending offset needs memory beside the one that it replaces, so it may use the reserve of
+     * existing members.
+     */
+    private static CompletionStage<Void> store(
+            Shard shard,
+            KafkaRequest request,
+            InTransaction.Enlisted enlisted,
+            List<CommittedOffset> pending) {
+        long bytes = 0;
+        boolean isNew = false;
+        for (CommittedOffset one : pending) {
+            bytes +=
+                    OffsetsState.bytesOfOffset(
+                            one.group(), one.partition().topic(), one.metadata());
+            isNew |=
+                    !OffsetApis.replacesStored(shard, one.group(), one.partition(), one.metadata());
+        }
+        if (!shard.memory().hasRoom(bytes, isNew, request.context())) {
+            throw Errors.INVALID_COMMIT_OFFSET_SIZE.exception();
+        }
+        return shard.memory().reserve(bytes, shard.storePending(enlisted, pending));
+    }
+}
