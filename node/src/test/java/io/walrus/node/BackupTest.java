@@ -40,6 +40,21 @@ class BackupTest extends BackupFixture {
     }
 
     @Test
+    void cursorThatATransactionMovesJustBeforeThePauseIsRestored() throws IOException {
+        var epoch = new JsonObject(source.ask("TXINIT id 300000"));
+        String producer = "id " + epoch.getLong("producer") + " " + epoch.getInteger("epoch");
+        source.run("TXCURSOR t reader 2 1 " + producer);
+
+        source.cli("backup " + backup, "PAUSE", () -> source.run("TXEND " + producer + " commit"))
+                .succeeded();
+
+        try (var target = target()) {
+            target.cli("restore " + backup).succeeded();
+            assertThat(target.ask("CURSOR t reader")).isEqualTo("OK 2 1");
+        }
+    }
+
+    @Test
     void topicsMayChangeDuringABackup() throws IOException {
         source.run(
                 "PARTS gone 2",

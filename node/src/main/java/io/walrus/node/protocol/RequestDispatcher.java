@@ -190,11 +190,12 @@ final class RequestDispatcher {
                 : gate.refusal(command.unpinned());
     }
 
-    /** Reading does no harm, and helps to find out what happened. */
+    /** Reading does no harm, and helps to find out what happened. PAUSE stores nothing. */
     private static boolean isReserved(Command.OnTopic command) {
         TopicKind kind = TopicKind.of(command.topic());
         return kind.isInternal()
                 && command.verb().effect() != Verb.Effect.NONE
+                && command.verb() != Verb.PAUSE
                 && !(command.verb() == Verb.DELETE && kind.mayBeDeletedByClients());
     }
 
