@@ -74,6 +74,8 @@ public enum ErrorCode {
     ABORTED(false, false),
     /** The coordinator does not remember this producer, or how its transaction ended. */
     FORGOTTEN(false, true),
+    /** A transaction cannot acknowledge an entry, because its worker no longer has it. */
+    NOT_HELD(false, false),
     /** Stands for a code that this client does not know. A server never sends it. */
     UNRECOGNISED(false, true);
 

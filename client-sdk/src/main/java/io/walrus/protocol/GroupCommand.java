@@ -228,6 +228,21 @@ public sealed interface GroupCommand extends Command.OnGroup {
     }
 
     /**
+     * Reserves entries for a transaction, whose commit acknowledges them. They are not redelivered
+     * meanwhile, and an abort lets their holds continue.
+     *
+     * <p>Unless the worker still has every entry, the request fails with {@code NOT_HELD} and
+     * reserves none. The worker must then abort the transaction.
+     */
+    record AcknowledgeInTransaction(
+            String topic, String group, TransactionalProducer producer, List<Receipt> receipts)
+            implements OfReceipts, TransactionCommand.OfProducer {
+        public AcknowledgeInTransaction {
+            receipts = new Acknowledge(topic, group, receipts).receipts();
+        }
+    }
+
+    /**
      * Releases entries for redelivery after a delay. The reply lists the receipts of any entries
      * that the worker no longer held.
      *

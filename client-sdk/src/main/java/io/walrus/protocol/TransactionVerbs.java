@@ -66,6 +66,22 @@ final class TransactionVerbs {
                                                     .number(it.segment())
                                                     .number(it.offset())));
 
+    static final VerbRow<GroupCommand.AcknowledgeInTransaction> TXACK =
+            new VerbRow<>(
+                    GroupCommand.AcknowledgeInTransaction.class,
+                    Effect.REPEATABLE,
+                    Group.WORK,
+                    Access.READ,
+                    ReplyForm.OK,
+                    "TXACK <topic> <group> <id> <producer> <epoch> <count> <receipts>",
+                    in ->
+                            new GroupCommand.AcknowledgeInTransaction(
+                                    in.name(),
+                                    in.name(),
+                                    TransactionalProducer.read(in),
+                                    in.receipts()),
+                    (it, out) -> it.producer().write(out.word(it.group())).receipts(it.receipts()));
+
     static final VerbRow<TransactionCommand.End> TXEND =
             new VerbRow<>(
                     TransactionCommand.End.class,

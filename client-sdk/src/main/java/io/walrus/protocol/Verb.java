@@ -493,6 +493,7 @@ public enum Verb {
     TXINIT(TransactionVerbs.TXINIT),
     TXAPPEND(TransactionVerbs.TXAPPEND),
     TXCURSOR(TransactionVerbs.TXCURSOR),
+    TXACK(TransactionVerbs.TXACK),
     TXEND(TransactionVerbs.TXEND),
     TXSTATE(TransactionVerbs.TXSTATE),
     TXCALL(TransactionVerbs.TXCALL),

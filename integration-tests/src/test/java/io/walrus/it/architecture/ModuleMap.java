@@ -94,7 +94,7 @@ final class ModuleMap {
             node.backup             : metadata metadata.lease node.append node.cursor node.peer node.read node.replica node.segment node.storage node.task node.upgrade protocol
             node.coordinator        : metadata metadata.lease node.append node.read node.segment node.storage node.task protocol
             node.commit             : metadata node.coordinator node.participant node.segment node.storage node.upgrade protocol
-            node.group              : client metadata node.append node.coordinator node.read node.segment node.storage node.task protocol
+            node.group              : client metadata node.append node.coordinator node.participant node.read node.segment node.storage node.task protocol
             node.plane              : client metadata node.append node.commit node.group node.read node.segment node.storage node.task node.topic protocol
             node.routing            : client metadata metadata.lease node.append node.commit node.group node.peer node.plane node.read node.segment node.storage node.task node.topic node.wait protocol
             node.transaction        : metadata node.coordinator node.participant node.plane node.routing node.segment node.storage node.task node.topic protocol

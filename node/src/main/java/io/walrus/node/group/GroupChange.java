@@ -7,7 +7,7 @@ import java.util.Arrays;
  *
  * @param dueMillis when the entries come again, or if they are gone, those that waited for them; by
  *     the coordinator's {@link GroupClock}, and 0 where that has no meaning. {@code SKIP} and
- *     {@code EXEMPT} have a count here
+ *     {@code EXEMPT} have a count here, and {@code RESERVE} the number of its transaction
  * @param places packed as {@link PackedPlace} does
  * @param keys of new entries, as {@link EntryKey} has them; empty if none has one
  * @param notBeforeMillis for each entry of a {@code TAKE}, the time until which it is delayed
@@ -75,7 +75,13 @@ record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys, long[] 
         /** So many more of their deliveries do not count towards the limit. */
         EXEMPT,
         /** The group continues at this place, and has no pending entries. Needs feature level 8. */
-        MOVE
+        MOVE,
+        /** Reserved for a transaction. This kind and the next two need feature level 9. */
+        RESERVE,
+        /** No longer reserved, and done. */
+        COMMIT,
+        /** No longer reserved, so their holds or delays continue. */
+        RELEASE
     }
 
     @Override

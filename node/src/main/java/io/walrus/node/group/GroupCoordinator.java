@@ -5,6 +5,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.coordinator.Coordinator;
 import io.walrus.node.group.GroupChange.Kind;
+import io.walrus.node.participant.Participants;
 import io.walrus.node.read.TopicReads;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
@@ -44,6 +45,7 @@ final class GroupCoordinator implements Coordinator {
     private final TakeQueue takes;
     private final Redrive redrive;
     private final WorkSignal work;
+    private final GroupTransactions transactions;
 
     /** Whether workers wait for the group to have room for new entries. */
     private volatile boolean awaitsRoom;
@@ -60,7 +62,9 @@ final class GroupCoordinator implements Coordinator {
             DeadLetters deadLetters,
             GroupMemory memory,
             WorkSignal work,
+            Participants participants,
             GroupClock clock) {
+        this.transactions = new GroupTransactions(group, store, participants, clock::millis);
         this.work = work;
         this.group = group;
         this.store = store;
@@ -88,6 +92,15 @@ final class GroupCoordinator implements Coordinator {
         return group;
     }
 
+    GroupTransactions transactions() {
+        return transactions;
+    }
+
+    /** See {@link ReadAhead#skipHoles}. */
+    CompletionStage<Void> skipHoles(TopicMetadata topic) {
+        return ahead.skipHoles(topic);
+    }
+
     StoredState store() {
         return store;
     }
@@ -102,6 +115,12 @@ final class GroupCoordinator implements Coordinator {
         }
         if (command instanceof GroupCommand.Acknowledge ack) {
             return acknowledge(ack.receipts()).thenApply(stored -> Reply.ok());
+        }
+        if (command instanceof GroupCommand.AcknowledgeInTransaction ack) {
+            lastAckMillis = clock.millis();
+            return transactions
+                    .reserve(ack.producer(), ack.receipts())
+                    .thenApply(stored -> Reply.ok());
         }
         if (command instanceof GroupCommand.GiveBack back) {
             return giveBack(back.receipts(), back.delayMillis()).thenApply(GroupCoordinator::late);
@@ -240,8 +259,12 @@ final class GroupCoordinator implements Coordinator {
                             long[] given = held(state, notReturned(state, receipts), late);
                             store.change(Kind.EXEMPT, 1, unhandled(state, receipts));
                             CompletionStage<Void> change = store.change(Kind.GIVE_BACK, due, given);
-                            missed.skipReturned(state, given);
-                            for (long place : given) {
+                            long[] free =
+                                    Arrays.stream(given)
+                                            .filter(place -> !state.reserved().contains(place))
+                                            .toArray();
+                            missed.skipReturned(state, free);
+                            for (long place : free) {
                                 if (state.pending().contains(place) && state.isExhausted(place)) {
                                     state.claim(place, claim[0]);
                                     exhausted.put(place, "");

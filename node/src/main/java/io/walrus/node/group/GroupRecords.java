@@ -50,6 +50,10 @@ import java.util.List;
  *       With a count of 0, it records the group's requested starting place instead.
  *   <li>8, deliveries that do not count: The time field holds the number of deliveries.
  *   <li>9, moved: The group continues at this place, and drops its pending entries.
+ *   <li>10, reserved: The time field holds the number of the transaction. Until 11 or 12 follows,
+ *       the entry stays pending and is never due.
+ *   <li>11, committed: The reserved entry is done.
+ *   <li>12, released: The reserved entry is due when it would have been without the reservation.
  * </ul>
  *
  * <p>A pending entry that was removed or lost is recorded as acknowledged, followed by a type 7
@@ -181,7 +185,7 @@ final class GroupRecords {
             VarBytes.append(head, state.buriedEntries().unlistedBefore());
         }
         records.add(head);
-        var rows = new PendingWriter(records, state.pending());
+        var rows = new PendingWriter(records, state.pending(), state.reserved());
         state.pending().forEach(rows);
         records.addAll(further);
         return records;
@@ -198,15 +202,29 @@ final class GroupRecords {
                 .forEach((place, count) -> records.add(of(GroupChange.Kind.EXEMPT, count, place)));
         state.letters().batches().forEach(batch -> records.add(of(batch)));
         // Earlier releases ignore these two changes for entries that are not pending.
-        addAll(records, GroupChange.Kind.BURY, state.buriedEntries().dead());
-        addAll(records, GroupChange.Kind.ACKNOWLEDGE, state.buriedEntries().acknowledged());
+        addAll(records, GroupChange.Kind.BURY, 0, state.buriedEntries().dead());
+        addAll(records, GroupChange.Kind.ACKNOWLEDGE, 0, state.buriedEntries().acknowledged());
+        ReservedEntries reserved = state.reserved();
+        for (long transaction : reserved.transactions()) {
+            addAll(
+                    records,
+                    GroupChange.Kind.RESERVE,
+                    transaction,
+                    reserved.placesOf(transaction, entry -> true));
+            addAll(
+                    records,
+                    GroupChange.Kind.ACKNOWLEDGE,
+                    0,
+                    reserved.placesOf(transaction, entry -> entry.isAcknowledged));
+        }
         return records;
     }
 
-    private static void addAll(List<Buffer> records, GroupChange.Kind kind, long[] places) {
+    private static void addAll(
+            List<Buffer> records, GroupChange.Kind kind, long number, long[] places) {
         for (int from = 0; from < places.length; from += PENDING_MAX) {
             int to = Math.min(places.length, from + PENDING_MAX);
-            records.add(of(new GroupChange(kind, 0, Arrays.copyOfRange(places, from, to))));
+            records.add(of(new GroupChange(kind, number, Arrays.copyOfRange(places, from, to))));
         }
     }
 
@@ -218,13 +236,15 @@ final class GroupRecords {
     private static final class PendingWriter implements PendingEntries.Visitor {
         private final List<Buffer> records;
         private final PendingEntries pending;
+        private final ReservedEntries reserved;
         private int left;
         private int inRecord;
         private Buffer out;
         private long placeBefore;
         private long dueBefore;
 
-        PendingWriter(List<Buffer> records, PendingEntries pending) {
+        PendingWriter(List<Buffer> records, PendingEntries pending, ReservedEntries reserved) {
+            this.reserved = reserved;
             this.records = records;
             this.pending = pending;
             this.left = pending.size();
@@ -237,6 +257,10 @@ final class GroupRecords {
             }
             // When a blocked entry is due follows from its place behind others.
             long due = dueMillis == PendingEntries.BLOCKED ? dueBefore : dueMillis;
+            ReservedEntries.Reserved reservation = reserved.find(place);
+            if (reservation != null) {
+                due = reservation.dueMillis;
+            }
             VarBytes.appendDifference(out, place - placeBefore);
             VarBytes.appendDifference(out, due - dueBefore);
             VarBytes.append(out, 2L * deliveries + (isHeld ? 1 : 0));

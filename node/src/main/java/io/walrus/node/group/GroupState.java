@@ -35,7 +35,11 @@ final class GroupState {
     /** Later than any time, so that a claim can stand in its place. */
     private static final long CLAIMS = Long.MAX_VALUE / 2;
 
+    /** The due time of a reserved entry: a claim that only its transaction's marker ends. */
+    private static final long RESERVED = CLAIMS + 1;
+
     private final PendingEntries pending;
+    private final ReservedEntries reserved = new ReservedEntries();
     private final RedrivenLetters letters = new RedrivenLetters();
     private final BuriedEntries buriedEntries = new BuriedEntries();
     private final Map<Long, Integer> exempt = new HashMap<>();
@@ -45,7 +49,7 @@ final class GroupState {
     private long revived;
     private long redriven;
     private long missed;
-    private long lastClaim = CLAIMS;
+    private long lastClaim = RESERVED;
     private OptionalLong markedMillis = OptionalLong.empty();
     private OptionalLong start = OptionalLong.empty();
 
@@ -102,7 +106,18 @@ final class GroupState {
     }
 
     private void apply(GroupChange.Kind kind, long dueMillis, long place, int key) {
+        ReservedEntries.Reserved reservation = reserved.find(place);
+        if (reservation != null && applyToReserved(kind, dueMillis, place, reservation)) {
+            return;
+        }
         switch (kind) {
+            case RESERVE -> {
+                // Only an entry that was due can be claimed.
+                long due = pending.dueMillis(place);
+                reserved.add(place, dueMillis, isClaim(due) ? 0 : due);
+                pending.setDue(place, RESERVED);
+            }
+            case COMMIT, RELEASE -> {}
             case TAKE -> {
                 boolean isDelivered = pending.contains(place) || !pending.hasKey(key);
                 int times = pending.deliveries(place) + (isDelivered ? 1 : 0);
@@ -149,6 +164,32 @@ final class GroupState {
         }
     }
 
+    /** Returns false if the change is not affected by the reservation. */
+    private boolean applyToReserved(
+            GroupChange.Kind kind, long dueMillis, long place, ReservedEntries.Reserved entry) {
+        switch (kind) {
+            case COMMIT -> {
+                reserved.remove(place);
+                remove(place, dueMillis);
+            }
+            case RELEASE -> {
+                reserved.remove(place);
+                pending.setDue(place, entry.dueMillis);
+            }
+            case ACKNOWLEDGE -> entry.isAcknowledged = true;
+            case EXTEND -> entry.dueMillis = dueMillis;
+            case GIVE_BACK -> {
+                entry.dueMillis = dueMillis;
+                pending.put(place, RESERVED, pending.deliveries(place), false);
+            }
+            case RESERVE, REVIVE -> {}
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
     private void moveTo(long place) {
         while (pending.size() > 0) {
             remove(pending.first(), 0);
@@ -180,12 +221,14 @@ final class GroupState {
         // A release without time marks has no delayed entries, and may have stored a deadline while
         // its clock was far ahead.
         boolean mayHaveDelays = markedMillis.isPresent();
-        pending.mapDues(
+        PendingEntries.DueMapping converted =
                 (due, deliveries) ->
-                        mayHaveDelays && isDelayed(due, deliveries, oldMillis)
+                        due == RESERVED || (mayHaveDelays && isDelayed(due, deliveries, oldMillis))
                                 ? due
                                 : newMillis
-                                        + Math.min(due - oldMillis, GroupCommand.HOLD_MILLIS_MAX));
+                                        + Math.min(due - oldMillis, GroupCommand.HOLD_MILLIS_MAX);
+        pending.mapDues(converted);
+        reserved.all().forEach(entry -> entry.dueMillis = converted.apply(entry.dueMillis, 1));
         markedMillis = OptionalLong.of(newMillis);
     }
 
@@ -242,6 +285,17 @@ final class GroupState {
     /** Dead letters that were sent back or acknowledged, ever. */
     long revived() {
         return revived;
+    }
+
+    ReservedEntries reserved() {
+        return reserved;
+    }
+
+    /** When the last hold or retry delay ends. Looks at every entry. */
+    long lastDeadlineMillis() {
+        return reserved.all().stream()
+                .mapToLong(entry -> entry.dueMillis)
+                .reduce(pending.lastDueMillisBefore(CLAIMS), Math::max);
     }
 
     PendingEntries pending() {
@@ -336,7 +390,7 @@ final class GroupState {
 
     /** Whether this coordinator or an earlier one may have begun to write the entry's letter. */
     boolean mayBeDying(long place, long nowMillis) {
-        if (!pending.contains(place) || !isExhausted(place)) {
+        if (!pending.contains(place) || !isExhausted(place) || reserved.contains(place)) {
             return false;
         }
         long due = pending.dueMillis(place);

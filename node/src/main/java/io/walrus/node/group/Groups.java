@@ -16,10 +16,12 @@ import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.coordinator.StateMachine;
 import io.walrus.node.coordinator.StateMemory;
 import io.walrus.node.coordinator.Terms;
+import io.walrus.node.participant.Participants;
 import io.walrus.node.read.ReadErrors;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.InTransaction;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.MemoryBudget;
@@ -81,6 +83,7 @@ public final class Groups {
     private static final Terms.Limits LIMITS = new Terms.Limits(16 << 20, 0, 0);
 
     private final CoordinatorRuntime runtime;
+    private final Participants participants;
     private final MetadataService metadata;
     private final Node node;
     private final Scheduler scheduler;
@@ -105,6 +108,7 @@ public final class Groups {
      */
     public Groups(
             CoordinatorRuntime runtime,
+            Participants participants,
             MetadataService metadata,
             Node node,
             MemoryBudget readAhead,
@@ -124,6 +128,8 @@ public final class Groups {
         this.scheduler = scheduler;
         this.clockMillis = clockMillis;
         this.wallOffsetMillis = wallOffsetMillis();
+        this.participants = participants;
+        participants.register(TopicKind.GROUP_STATE, new AsParticipants());
     }
 
     /**
@@ -378,7 +384,39 @@ public final class Groups {
     }
 
     private CompletionStage<GroupReport> report(GroupCoordinator group) {
-        return new GroupReporter(metadata.view(), node, clockMillis).report(group);
+        return group.skipHoles(group.group().topicIn(metadata.view()))
+                .thenCompose(
+                        skipped ->
+                                new GroupReporter(metadata.view(), node, clockMillis)
+                                        .report(group));
+    }
+
+    /** Passes the markers of transactions to the groups. */
+    private final class AsParticipants implements Participants.Kind {
+
+        /** The group of a deleted topic has nothing to store. */
+        @Override
+        public CompletionStage<?> end(TopicMetadata own, InTransaction.Marker marker) {
+            long topicId = GroupTopic.of(own.name()).orElseThrow().topicId();
+            return terms.loaded(own.name())
+                    .map(group -> group.group().topic())
+                    .or(
+                            () ->
+                                    metadata.view().topics().values().stream()
+                                            .filter(topic -> topic.id() == topicId)
+                                            .findFirst()
+                                            .map(StoredTopic::of))
+                    .map(
+                            topic ->
+                                    coordinator(own, topic)
+                                            .thenCompose(group -> group.transactions().end(marker)))
+                    .orElseGet(() -> CompletableFuture.completedStage(null));
+        }
+
+        @Override
+        public Stream<Participants.Pending> pending() {
+            return terms.loaded().flatMap(group -> group.transactions().pending());
+        }
     }
 
     /** Loads one group. */
@@ -447,6 +485,9 @@ public final class Groups {
                         }
                     });
             log.ended().thenRun(work::signal);
+            if (state != null && state.reserved().size() > 0) {
+                participants.checkLater();
+            }
             return new GroupCoordinator(
                     group,
                     store,
@@ -455,6 +496,7 @@ public final class Groups {
                     new NodeDeadLetters(node, metadata, topic.name()),
                     memory,
                     work,
+                    participants,
                     clock);
         }
 

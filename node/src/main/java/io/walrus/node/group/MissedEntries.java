@@ -1,6 +1,7 @@
 package io.walrus.node.group;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.GroupChange.Kind;
 import io.walrus.node.storage.StoredTopic;
@@ -154,6 +155,20 @@ final class MissedEntries {
                         .orElse(next);
         if (next < first) {
             skipNew(next, first);
+        }
+    }
+
+    /** Does nothing if the group has moved, or if a TAKE has to count missed entries there. */
+    void skipHoles(CursorPosition from, CursorPosition to) {
+        if (topic.knownIn(view.get())
+                .filter(known -> known.missedBetween(from, to) == 0)
+                .isPresent()) {
+            store.run(
+                    state -> {
+                        if (state.next() == PackedPlace.of(from)) {
+                            store.change(Kind.SKIP, 0, PackedPlace.of(to));
+                        }
+                    });
         }
     }
 

@@ -150,10 +150,10 @@ final class PendingEntries {
         }
     }
 
-    /** The latest due time of a delivered entry that is not blocked. Looks at every entry. */
-    long lastDueMillis() {
+    /** The latest due time of a delivered entry below a limit. Looks at every entry. */
+    long lastDueMillisBefore(long limit) {
         return IntStream.range(0, size)
-                .filter(row -> deliveries[row] != 0 && dues[row] != BLOCKED)
+                .filter(row -> deliveries[row] != 0 && dues[row] < limit)
                 .mapToLong(row -> dues[row])
                 .max()
                 .orElse(Long.MIN_VALUE);

@@ -2,6 +2,7 @@ package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.read.ReadBatch;
 import io.walrus.node.storage.ReadResult.Stop;
 import io.walrus.node.task.Reservation;
@@ -83,6 +84,25 @@ final class ReadAhead {
                                     : CompletableFuture.completedFuture(
                                             first(found.entries(), room));
                         });
+    }
+
+    /**
+     * Moves the group past the markers and aborted records before its next entry, so that a report
+     * does not count them as waiting. It may run beside {@link #read}, and ignores a failed read.
+     */
+    CompletionStage<Void> skipHoles(TopicMetadata topic) {
+        if (topic.transactions().isEmpty()) {
+            return CompletableFuture.completedStage(null);
+        }
+        CursorPosition from = PackedPlace.position(store.with(GroupState::next));
+        return source.read(from, 1, 1)
+                .thenAccept(
+                        batch -> {
+                            if (batch.stop() != Stop.LOST && !batch.start().equals(batch.from())) {
+                                missed.skipHoles(from, batch.start());
+                            }
+                        })
+                .exceptionally(unreadable -> null);
     }
 
     /** Whether the group may take on another new entry. */

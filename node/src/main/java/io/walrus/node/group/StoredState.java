@@ -64,7 +64,7 @@ final class StoredState {
         }
         changeMarkMillis = clockMillis.getAsLong();
         lastMarkMillis = changeMarkMillis;
-        lastDeadlineMillis = state.pending().lastDueMillis();
+        lastDeadlineMillis = state.lastDeadlineMillis();
         state.apply(GroupChange.timeMark(changeMarkMillis));
         return GroupRecords.snapshot(state);
     }
@@ -235,7 +235,7 @@ final class StoredState {
 
     /** The approximate size of the state in memory. */
     synchronized long bytes() {
-        return state == null ? 0 : state.pending().bytes();
+        return state == null ? 0 : state.pending().bytes() + state.reserved().bytes();
     }
 
     synchronized boolean isCreated() {

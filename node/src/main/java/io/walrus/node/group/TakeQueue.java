@@ -2,7 +2,9 @@ package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.group.PlaceReader.Found;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.SerialTask;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -98,13 +100,22 @@ final class TakeQueue {
     CompletionStage<Void> move(long place) {
         var turn = new CompletableFuture<Void>();
         CompletionStage<Void> stored =
-                turn.thenCompose(
-                        now -> store.with(state -> store.change(GroupChange.Kind.MOVE, 0, place)));
+                turn.thenCompose(now -> store.with(state -> move(state, place)));
         synchronized (this) {
             moves.add(() -> turn.complete(null));
         }
         serving.request();
         return stored;
+    }
+
+    private CompletionStage<Void> move(GroupState state, long place) {
+        if (state.reserved().size() > 0) {
+            throw new RefusedException(
+                    ErrorCode.BAD_REQUEST,
+                    "the group was not moved, because open transactions have acknowledged %d of its entries; stop its workers, and try again when 'walrus transaction list' no longer shows their transactions"
+                            .formatted(state.reserved().size()));
+        }
+        return store.change(GroupChange.Kind.MOVE, 0, place);
     }
 
     private void serveAgain(Waiting waiting) {

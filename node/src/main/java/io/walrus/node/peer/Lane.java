@@ -34,7 +34,9 @@ public enum Lane {
     /** A participant may have to load its state before it stores a marker. */
     MARKER,
     /** A transaction's coordinator waits for the markers of the producer's previous transaction. */
-    TRANSACTION;
+    TRANSACTION,
+    /** A participant asks the coordinator before it accepts a change. */
+    ENLISTING;
 
     /** Returns the lane of a request, unless it is for a restarted or an inherited group. */
     public static Lane of(Command request) {
@@ -45,6 +47,7 @@ public enum Lane {
             case READGEN, DUMPX, LOADX, PAUSE, TXOPEN -> DIRECT;
             case TXMARK -> MARKER;
             case TXCALL -> TRANSACTION;
+            case TXACK -> ENLISTING;
             case WAIT -> ((Command.Wait) command).isAtSharedCursor() ? PARTITION : DIRECT;
             case EXCESS -> RETENTION;
             default -> command instanceof GroupCommand ? GROUP : PARTITION;

@@ -98,6 +98,9 @@ final class GroupHandlers {
     }
 
     private Lane laneOf(TopicMetadata own, TopicMetadata topic, GroupCommand command) {
+        if (command instanceof GroupCommand.AcknowledgeInTransaction) {
+            return Lane.of(command);
+        }
         ClusterMetadata view = metadata.view();
         if (InheritedGroups.includes(view, topic, command.group())) {
             return Lane.INHERITED_GROUP;

@@ -214,6 +214,9 @@ public final class RequestHandlers {
                 GroupCommand.Acknowledge.class,
                 (topic, it, request) -> settle(workers, topic, it, request));
         on(
+                GroupCommand.AcknowledgeInTransaction.class,
+                (topic, it, request) -> settle(workers, topic, it, request));
+        on(
                 GroupCommand.GiveBack.class,
                 (topic, it, request) -> settle(workers, topic, it, request));
         on(GroupCommand.Extend.class, workers::ask);

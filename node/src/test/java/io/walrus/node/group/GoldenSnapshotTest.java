@@ -91,6 +91,27 @@ final class GoldenSnapshotTest {
         assertThat(state.isHeld(DEAD + 2, 1)).isTrue();
     }
 
+    @Test
+    void reservationsAreWrittenAndReadAsInTheGoldenFile() throws IOException {
+        var state = new GroupState(new GroupSettings(0, "d"), 1, false);
+        state.apply(new GroupChange(Kind.TAKE, 50, new long[] {1, 2, 3}));
+        state.apply(new GroupChange(Kind.RESERVE, 7, new long[] {1, 2, 3}));
+        state.apply(new GroupChange(Kind.ACKNOWLEDGE, 0, new long[] {3}));
+        var records = new ArrayList<>(GroupRecords.snapshot(state));
+        records.add(GroupRecords.of(new GroupChange(Kind.COMMIT, 9, new long[] {1})));
+        records.add(GroupRecords.of(new GroupChange(Kind.RELEASE, 0, new long[] {2})));
+        assertThat(records)
+                .map(record -> HexFormat.of().formatHex(record.getBytes()))
+                .isEqualTo(golden("reservations-1.hex"));
+
+        var replay = new GroupReplay();
+        records.forEach(replay::add);
+        GroupState read = replay.state().orElseThrow();
+        assertThat(read.pending().contains(1)).isFalse();
+        assertThat(read.pending().dueMillis(2)).isEqualTo(50);
+        assertThat(read.reserved().placesOf(7, entry -> entry.isAcknowledged)).containsExactly(3);
+    }
+
     private static List<String> golden(String name) throws IOException {
         try (InputStream file = GoldenSnapshotTest.class.getResourceAsStream(name)) {
             return new String(requireNonNull(file).readAllBytes(), UTF_8).lines().toList();

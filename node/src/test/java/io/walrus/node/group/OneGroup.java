@@ -20,6 +20,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.coordinator.CoordinatorRuntime;
+import io.walrus.node.participant.Participants;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.read.ReadBatch;
 import io.walrus.node.read.ReadBatches;
@@ -42,6 +43,7 @@ import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.TransactionalProducer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -58,7 +60,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** The real {@link Groups} of node 1, with the group g of topic t, on segments in memory. */
-final class OneGroup implements Groups.Node {
+final class OneGroup implements Groups.Node, Participants.Coordinators {
 
     static final int HOLD_MILLIS = 1_000;
     static final int STATE_BYTES_MAX = 16 << 20;
@@ -67,6 +69,7 @@ final class OneGroup implements Groups.Node {
     final CoordinatorRuntime runtime;
     final Groups groups;
     final ManualScheduler scheduler = new ManualScheduler();
+    final Participants participants = new Participants(metadata, () -> this, scheduler);
     final MemoryBudget budget = new MemoryBudget(4 << 20);
 
     /** Appends to {@link #slowTopic} that are stored, and whose answers the test releases. */
@@ -81,6 +84,10 @@ final class OneGroup implements Groups.Node {
     /** The WAIT requests of the coordinator, whose replies the test gives. */
     final Map<Command, CompletableFuture<Reply>> waits = new HashMap<>();
 
+    /** Completes when the coordinator of transactions replies. */
+    Future<Void> enlisted = Future.succeededFuture();
+
+    List<Long> orphans = List.of();
     String slowTopic = "";
     boolean hasLease = true;
     boolean isDiskFull;
@@ -124,6 +131,7 @@ final class OneGroup implements Groups.Node {
         groups =
                 new Groups(
                         runtime,
+                        participants,
                         metadata,
                         this,
                         budget,
@@ -347,6 +355,17 @@ final class OneGroup implements Groups.Node {
                     .thenApply(count -> ReplyCodecs.REDRIVEN.encode((long) count));
         }
         return groups.answer(own(), topic("t"), command, () -> true);
+    }
+
+    /** A transaction's number is its producer's epoch. */
+    @Override
+    public Future<Long> enlist(TransactionalProducer producer, StoredTopic topic, boolean joins) {
+        return enlisted.map((long) producer.epoch());
+    }
+
+    @Override
+    public Future<List<Long>> unknownAmong(List<Long> transactions) {
+        return Future.succeededFuture(orphans);
     }
 
     @Override

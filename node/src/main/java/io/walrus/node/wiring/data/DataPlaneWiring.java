@@ -236,6 +236,7 @@ public final class DataPlaneWiring {
         this.groups =
                 new Groups(
                         coordinators,
+                        participants,
                         metadata,
                         groupNode,
                         memory.budget(NodeMemory.Use.READ_AHEAD),
