@@ -82,7 +82,7 @@ final class KafkaGroupConfigRightsTest {
         }
     }
 
-    private static Admin admin(NodeFixture node, NewToken token) {
+    static Admin admin(NodeFixture node, NewToken token) {
         return Admin.create(
                 Map.of(
                         "bootstrap.servers",

@@ -55,6 +55,24 @@ final class StateFormatTest {
     }
 
     @Test
+    void transactionsAreWrittenAndReadAsInTheGoldenFile() throws IOException {
+        var open = new StateRecord.Pending(8, offset(0, 42));
+        List<StateRecord> change =
+                List.of(
+                        new StateRecord.Pending(5, offset(0, 40)),
+                        new StateRecord.Pending(6, offset(1, 41)),
+                        open,
+                        new StateRecord.Ended(5, true),
+                        new StateRecord.Ended(6, false));
+        List<Buffer> golden = golden("pending-offsets-1.hex");
+        var replay = new StateFormat.Replay();
+        golden.forEach(replay::add);
+
+        assertThat(StateFormat.encode(change)).isEqualTo(golden);
+        assertThat(replay.state().orElseThrow().records()).containsExactly(offset(0, 40), open);
+    }
+
+    @Test
     void removingEveryItemReleasesAllMemory() {
         var state = new OffsetsState();
         state.apply(SNAPSHOT);
@@ -92,7 +110,7 @@ final class StateFormatTest {
                 "g", Buffer.buffer(key), value == null ? null : Buffer.buffer(value));
     }
 
-    private static StateRecord offset(int index, long offset) {
+    private static CommittedOffset offset(int index, long offset) {
         return new CommittedOffset("g", new Partition("t", index), 7, offset, 2, "é", 1_000, -1);
     }
 

@@ -165,6 +165,7 @@ final class FetchReads {
             return CompletableFuture.completedStage(null);
         }
         TopicMetadata partition = range.partition();
+        records.markHoles(partition.transactions().isPresent());
         records.useAppendTime(TopicSettings.usesAppendTime(partition.settings()));
         return reads.read(partition, TopicOffsets.placeOf(partition, from).orElseThrow(), records)
                 .thenCompose(

@@ -9,7 +9,9 @@ import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.ByteUtils;
@@ -20,6 +22,9 @@ import org.apache.kafka.common.utils.ByteUtils;
  *
  * <p>A consumer continues after the last offset of a batch, even if that has no record. Holes after
  * the last record are therefore skipped by extending its batch, or with a batch without records.
+ *
+ * <p>A partition with transactions usually ends in a hole. Some clients advance their position only
+ * with a record, so they get a commit marker in that place. No batch belongs to its producer.
  *
  * <p>A native entry without a timestamp, and a record that was written under {@code LogAppendTime},
  * have the time of their append. Its type is the topic's current {@code message.timestamp.type}.
@@ -33,6 +38,11 @@ final class FetchedRecords implements RecordSink {
     private ByteBuffer out = NONE;
     private final long fetchOffset;
     private long nextOffset;
+
+    /** The offset after the last record. */
+    private long recordsEnd;
+
+    private boolean marksHoles;
     private long endOffset;
     private int bytesMax;
     private long firstBytesMax;
@@ -59,6 +69,7 @@ final class FetchedRecords implements RecordSink {
         this.buffers = buffers;
         this.fetchOffset = fetchOffset;
         nextOffset = fetchOffset;
+        recordsEnd = fetchOffset;
     }
 
     /**
@@ -77,6 +88,11 @@ final class FetchedRecords implements RecordSink {
     /** Sets whether a record without a producer's timestamp has the type {@code LogAppendTime}. */
     void useAppendTime(boolean isLogAppendTime) {
         usesAppendTime = isLogAppendTime;
+    }
+
+    /** Sets whether holes after the last record end with a marker. */
+    void markHoles(boolean hasTransactions) {
+        marksHoles = hasTransactions;
     }
 
     @Override
@@ -149,10 +165,36 @@ final class FetchedRecords implements RecordSink {
 
     MemoryRecords build() {
         if (hasOnlyHoles()) {
-            return holes();
+            return marksHoles ? marker() : holes();
         }
         endBatch();
+        if (endsWithMarker() && nextOffset > recordsEnd) {
+            appendIfItFits(marker().buffer());
+        }
         return MemoryRecords.readableRecords(out.slice(0, out.position()));
+    }
+
+    private boolean endsWithMarker() {
+        return marksHoles && !isFull;
+    }
+
+    private MemoryRecords marker() {
+        return MemoryRecords.withEndTransactionMarker(
+                nextOffset - 1,
+                RecordBatch.NO_TIMESTAMP,
+                epoch,
+                0,
+                (short) 0,
+                new EndTransactionMarker(ControlRecordType.COMMIT, 0));
+    }
+
+    private void appendIfItFits(ByteBuffer batch) {
+        if (batch.remaining() <= bytesWanted()) {
+            if (batch.remaining() > out.remaining()) {
+                growTo(bytes() + batch.remaining());
+            }
+            out.put(batch);
+        }
     }
 
     /** Unless this is a control batch, librdkafka doubles its fetch size, and eventually fails. */
@@ -243,7 +285,7 @@ final class FetchedRecords implements RecordSink {
         putHeaders(headerCount);
         maxTimestamp = Math.max(maxTimestamp, timestamp);
         batchCount++;
-        nextOffset++;
+        recordsEnd = ++nextOffset;
         return true;
     }
 
@@ -284,11 +326,7 @@ final class FetchedRecords implements RecordSink {
                             + needed
                             + (endOffset - nextOffset) * (recordBytes + recordBytes / 8 + 4);
             int roomy = (int) Math.min(bytesMax, Math.max(expected, 2L * out.capacity()));
-            ByteBuffer full = out;
-            out =
-                    buffers.take(Math.max(full.position() + needed, roomy))
-                            .put(full.slice(0, full.position()));
-            buffers.giveBack(full);
+            growTo(Math.max(out.position() + needed, roomy));
         }
         if (batchCount == 0) {
             batchOffset = nextOffset;
@@ -300,6 +338,12 @@ final class FetchedRecords implements RecordSink {
         return true;
     }
 
+    private void growTo(int capacity) {
+        ByteBuffer full = out;
+        out = buffers.take(capacity).put(full.slice(0, full.position()));
+        buffers.giveBack(full);
+    }
+
     private void endBatch() {
         if (batchCount == 0) {
             return;
@@ -308,7 +352,7 @@ final class FetchedRecords implements RecordSink {
         DefaultRecordBatch.writeHeader(
                 out.slice(batchStart, size),
                 batchOffset,
-                (int) (nextOffset - 1 - batchOffset),
+                (int) ((endsWithMarker() ? recordsEnd : nextOffset) - 1 - batchOffset),
                 size,
                 RecordBatch.CURRENT_MAGIC_VALUE,
                 CompressionType.NONE,

@@ -106,6 +106,37 @@ final class CompressedTopicTest {
         }
     }
 
+    @Test
+    void lookupsByTimePassTheMarkersInTheIndex() throws Exception {
+        String topic = create("marked");
+        var producer = CLUSTER.producer("transactional.id", topic);
+        producer.initTransactions();
+        // A marker has the time of its append, which is later than that of every record.
+        for (long time = 100; time <= 300; time += 100) {
+            producer.beginTransaction();
+            for (int i = 0; i < 199; i++) {
+                var unused = producer.send(new ProducerRecord<>(topic, 0, time, "k", VALUE));
+            }
+            producer.commitTransaction();
+        }
+        await(CLUSTER.walrus().send(new Command.Roll(topic)));
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
+                .until(
+                        () -> usage(1, topic),
+                        size ->
+                                size.getBoolean("complete")
+                                        && size.getLong("stored_bytes") * 5
+                                                < size.getLong("bytes"));
+
+        for (int node = 1; node <= 2; node++) {
+            assertThat(find(node, topic, 101)).containsExactly(200L, 200L);
+            assertThat(find(node, topic, 301)).containsExactly(-1L, -1L);
+            assertThat(find(node, topic, ListOffsetsRequest.MAX_TIMESTAMP))
+                    .containsExactly(400L, 300L);
+        }
+    }
+
     private static String create(String topic) throws Exception {
         var created = new NewTopic(topic, 1, (short) 1);
         CLUSTER.admin().createTopics(List.of(created)).all().get();

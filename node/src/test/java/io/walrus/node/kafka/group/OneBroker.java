@@ -72,7 +72,7 @@ final class OneBroker implements AutoCloseable {
 
         @Override
         public boolean mayUseTransactionalId(String id) {
-            return !id.equals("forbidden");
+            return true;
         }
     }
 

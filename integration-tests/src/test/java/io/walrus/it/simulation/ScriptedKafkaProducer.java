@@ -1,0 +1,202 @@
+package io.walrus.it.simulation;
+
+import static io.walrus.it.simulation.Script.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/** A transactional Kafka producer for a {@link Script}. Each call sends one request to one node. */
+final class ScriptedKafkaProducer {
+
+    static final String ID = "id";
+    static final String GROUP = "group";
+    static final int TIMEOUT_MILLIS = 30_000;
+
+    private final Script script;
+    private final KafkaPorts ports;
+    private final int nodeId;
+    private long producerId = -1;
+    private short epoch = -1;
+    private int sequence;
+
+    ScriptedKafkaProducer(Script script, KafkaPorts ports, int nodeId) {
+        this.script = script;
+        this.ports = ports;
+        this.nodeId = nodeId;
+    }
+
+    /** Returns a copy that stays in the current epoch, like a request that is delayed. */
+    ScriptedKafkaProducer delayed() {
+        var copy = new ScriptedKafkaProducer(script, ports, nodeId);
+        copy.start(producerId, epoch);
+        copy.sequence = sequence;
+        return copy;
+    }
+
+    /** The first call fences the id's holder, and later ones continue as the holder. */
+    Errors init() {
+        var request =
+                new InitProducerIdRequestData()
+                        .setTransactionalId(ID)
+                        .setTransactionTimeoutMs(TIMEOUT_MILLIS)
+                        .setProducerId(producerId)
+                        .setProducerEpoch(epoch);
+        var reply = call(request, 4, InitProducerIdResponseData.class);
+        start(reply.producerId(), reply.producerEpoch());
+        return Errors.forCode(reply.errorCode());
+    }
+
+    List<Errors> addPartitions(Integer... indexes) {
+        var request =
+                new AddPartitionsToTxnRequestData()
+                        .setV3AndBelowTransactionalId(ID)
+                        .setV3AndBelowProducerId(producerId)
+                        .setV3AndBelowProducerEpoch(epoch);
+        request.v3AndBelowTopics()
+                .add(new AddPartitionsToTxnTopic().setName(TOPIC).setPartitions(List.of(indexes)));
+        var results =
+                call(request, 0, AddPartitionsToTxnResponseData.class)
+                        .resultsByTopicV3AndBelow()
+                        .find(TOPIC)
+                        .resultsByPartition();
+        return Stream.of(indexes)
+                .map(index -> Errors.forCode(results.find(index).partitionErrorCode()))
+                .toList();
+    }
+
+    Errors addOffsets() {
+        var request =
+                new AddOffsetsToTxnRequestData()
+                        .setTransactionalId(ID)
+                        .setProducerId(producerId)
+                        .setProducerEpoch(epoch)
+                        .setGroupId(GROUP);
+        return Errors.forCode(call(request, 0, AddOffsetsToTxnResponseData.class).errorCode());
+    }
+
+    Errors commitOffset(long offset, int version) {
+        var partition = new TxnOffsetCommitRequestPartition().setCommittedOffset(offset);
+        var request =
+                new TxnOffsetCommitRequestData()
+                        .setTransactionalId(ID)
+                        .setProducerId(producerId)
+                        .setProducerEpoch(epoch)
+                        .setGroupId(GROUP);
+        request.topics()
+                .add(
+                        new TxnOffsetCommitRequestTopic()
+                                .setName(TOPIC)
+                                .setPartitions(List.of(partition)));
+        var reply = call(groupCoordinator(), request, version, TxnOffsetCommitResponseData.class);
+        return Errors.forCode(reply.topics().get(0).partitions().get(0).errorCode());
+    }
+
+    /** Returns the group's stable offset, or the error. */
+    Object stableOffset() {
+        var topic = new OffsetFetchRequestTopics().setName(TOPIC).setPartitionIndexes(List.of(0));
+        var request = new OffsetFetchRequestData().setRequireStable(true);
+        request.groups()
+                .add(new OffsetFetchRequestGroup().setGroupId(GROUP).setTopics(List.of(topic)));
+        var reply = call(groupCoordinator(), request, 8, OffsetFetchResponseData.class);
+        var found = reply.groups().get(0).topics().get(0).partitions().get(0);
+        return found.errorCode() == 0 ? found.committedOffset() : Errors.forCode(found.errorCode());
+    }
+
+    int groupCoordinator() {
+        return call(
+                        new FindCoordinatorRequestData().setKey(GROUP),
+                        3,
+                        FindCoordinatorResponseData.class)
+                .nodeId();
+    }
+
+    Errors produce(String value, int version) {
+        var batch =
+                MemoryRecords.withTransactionalRecords(
+                        Compression.NONE,
+                        Math.max(0, producerId),
+                        (short) Math.max(0, epoch),
+                        sequence,
+                        new SimpleRecord(value.getBytes(StandardCharsets.UTF_8)));
+        var data = new ProduceRequestData.PartitionProduceData().setRecords(batch);
+        var request = new ProduceRequestData().setAcks((short) -1).setTransactionalId(ID);
+        request.topicData()
+                .add(
+                        new ProduceRequestData.TopicProduceData()
+                                .setName(TOPIC)
+                                .setPartitionData(List.of(data)));
+        var result =
+                call(request, version, ProduceResponseData.class)
+                        .responses()
+                        .iterator()
+                        .next()
+                        .partitionResponses()
+                        .get(0);
+        if (result.errorCode() == 0) {
+            sequence++;
+        } else {
+            assertThat(result.baseOffset()).isEqualTo(-1);
+        }
+        return Errors.forCode(result.errorCode());
+    }
+
+    Errors end(boolean commits, int version) {
+        var request =
+                new EndTxnRequestData()
+                        .setTransactionalId(ID)
+                        .setProducerId(producerId)
+                        .setProducerEpoch(epoch)
+                        .setCommitted(commits);
+        var reply = call(request, version, EndTxnResponseData.class);
+        start(reply.producerId(), reply.producerEpoch());
+        return Errors.forCode(reply.errorCode());
+    }
+
+    private void start(long nextId, short nextEpoch) {
+        if (nextId >= 0) {
+            producerId = nextId;
+            epoch = nextEpoch;
+            sequence = 0;
+        }
+    }
+
+    <T extends ApiMessage> T call(ApiMessage request, int version, Class<T> reply) {
+        return call(nodeId, request, version, reply);
+    }
+
+    private <T extends ApiMessage> T call(
+            int node, ApiMessage request, int version, Class<T> reply) {
+        KafkaLink link = ports.connect(node);
+        T answer = script.clients.await(link.send(request, version, reply)).orElseThrow();
+        link.close();
+        return answer;
+    }
+}
