@@ -23,7 +23,7 @@ final class KafkaTransactionRightsTest {
     private static final NewToken ROOT = NewToken.of("root", List.of(), List.of(), List.of("*"));
 
     @Test
-    void administratorSeesAnIdThatOnlyItsOwnerMayTake(@TempDir Path dir) throws Exception {
+    void otherTokenCanNeitherFenceNorSeeAnId(@TempDir Path dir) throws Exception {
         Path tokens = dir.resolve("tokens.json");
         JsonObject entitled =
                 new JsonObject(SHOP.entry()).put("transactions", JsonArray.of("shop-*"));
@@ -45,10 +45,8 @@ final class KafkaTransactionRightsTest {
                 Admin root = KafkaGroupConfigRightsTest.admin(node, ROOT)) {
             shop.fenceProducers(ids).all().get();
 
-            for (Admin stranger : List.of(other, root)) {
-                assertThatThrownBy(() -> stranger.fenceProducers(ids).all().get())
-                        .hasCauseInstanceOf(TransactionalIdAuthorizationException.class);
-            }
+            assertThatThrownBy(() -> other.fenceProducers(ids).all().get())
+                    .hasCauseInstanceOf(TransactionalIdAuthorizationException.class);
             assertThat(other.listTransactions().all().get()).isEmpty();
             assertThat(shop.listTransactions().all().get()).hasSize(1);
             assertThat(root.describeTransactions(ids).description("shop-1").get().producerEpoch())

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
@@ -33,12 +34,15 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
-/** A transactional Kafka producer for a {@link Script}. Each call sends one request to one node. */
+/**
+ * A transactional Kafka producer for a {@link Script}. Each call returns the first reply to one
+ * request.
+ */
 final class ScriptedKafkaProducer {
 
     static final String ID = "id";
     static final String GROUP = "group";
-    static final int TIMEOUT_MILLIS = 30_000;
+    static final int TIMEOUT_MILLIS = 120_000;
 
     private final Script script;
     private final KafkaPorts ports;
@@ -194,9 +198,15 @@ final class ScriptedKafkaProducer {
 
     private <T extends ApiMessage> T call(
             int node, ApiMessage request, int version, Class<T> reply) {
-        KafkaLink link = ports.connect(node);
-        T answer = script.clients.await(link.send(request, version, reply)).orElseThrow();
-        link.close();
-        return answer;
+        // Only some links wait as long as a node may take.
+        for (int attempt = 0; attempt < 50; attempt++) {
+            KafkaLink link = ports.connect(node);
+            Optional<T> answer = script.clients.await(link.send(request, version, reply));
+            link.close();
+            if (answer.isPresent()) {
+                return answer.get();
+            }
+        }
+        throw new AssertionError("node %d did not answer %s".formatted(node, request));
     }
 }

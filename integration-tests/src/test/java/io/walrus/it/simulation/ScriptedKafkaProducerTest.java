@@ -171,9 +171,11 @@ final class ScriptedKafkaProducerTest {
                         time.runFor(100);
                     }
                     script.append(List.of("plain"));
+                    long idleEvents = eventsDuring(1_000);
                     var atStable = fetchEverywhere(ports, 0, IsolationLevel.READ_COMMITTED);
                     var beyond = fetchEverywhere(ports, 1, IsolationLevel.READ_COMMITTED);
-                    time.runFor(310);
+                    time.runFor(110);
+                    assertThat(eventsDuring(1_000)).isLessThan(idleEvents + 100);
                     assertThat(atStable).noneMatch(Future::isComplete);
                     assertThat(beyond).noneMatch(Future::isComplete);
 
@@ -221,12 +223,62 @@ final class ScriptedKafkaProducerTest {
                 });
     }
 
+    @Test
+    void committedFetchGetsNothingThatWasReadAheadForAnUncommittedOne() {
+        run(
+                (script, ports, producer) -> {
+                    producer.produce("x", 12);
+                    producer.produce("y", 12);
+                    producer.end(false, 5);
+                    time.runFor(100);
+                    var first = fetchEverywhere(ports, 0, IsolationLevel.READ_UNCOMMITTED, 70);
+                    time.runFor(50);
+                    var next = fetchEverywhere(ports, 1, IsolationLevel.READ_COMMITTED);
+                    time.runFor(50);
+
+                    assertThat(first)
+                            .extracting(ScriptedKafkaProducerTest::contentOf)
+                            .containsOnly(List.of("0 x"));
+                    assertThat(next)
+                            .extracting(ScriptedKafkaProducerTest::contentOf)
+                            .containsOnly(List.of("2 marker"));
+                });
+    }
+
+    @Test
+    void commitWithoutAQuorumCanBeRepeated() {
+        run(
+                (script, ports, producer) -> {
+                    producer.produce("a", 12);
+                    List<Machine> others = script.cluster.machines.subList(1, 4);
+                    others.forEach(Machine::kill);
+                    assertThat(producer.end(true, 5)).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+
+                    others.forEach(Machine::start);
+                    time.runFor(15_000);
+                    assertThat(producer.end(true, 5)).isEqualTo(NONE);
+                    time.runFor(500);
+                    assertThat(script.read(script.cluster.machine(1))).containsExactly("a");
+                });
+    }
+
+    private long eventsDuring(long millis) {
+        long before = time.eventCount();
+        time.runFor(millis);
+        return time.eventCount() - before;
+    }
+
     private static List<Future<PartitionData>> fetchEverywhere(
             KafkaPorts ports, long offset, IsolationLevel isolation) {
+        return fetchEverywhere(ports, offset, isolation, 1_000);
+    }
+
+    private static List<Future<PartitionData>> fetchEverywhere(
+            KafkaPorts ports, long offset, IsolationLevel isolation, int bytesMax) {
         var wanted =
                 new FetchRequestData.FetchPartition()
                         .setFetchOffset(offset)
-                        .setPartitionMaxBytes(1_000);
+                        .setPartitionMaxBytes(bytesMax);
         var request =
                 new FetchRequestData()
                         .setMinBytes(1)

@@ -47,6 +47,11 @@ final class Timeline {
         return 31 * scheduled + nowNanos + random.nextLong();
     }
 
+    /** How many events have been scheduled, which shows whether a node polls. */
+    long eventCount() {
+        return scheduled;
+    }
+
     void at(long dueNanos, Runnable work) {
         events.add(new Event(Math.max(dueNanos, nowNanos), scheduled++, work));
     }

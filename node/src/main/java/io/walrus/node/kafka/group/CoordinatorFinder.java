@@ -133,10 +133,7 @@ final class CoordinatorFinder {
     /** Any broker can serve a producer, but the coordinator's own node saves a hop. */
     private Coordinator transactionCoordinator(KafkaRequest request, String id, Reply prepared) {
         try {
-            // An administrator needs the coordinator to describe the id.
-            if (!request.rights().mayAdministerAll()) {
-                KafkaTransactions.checkedId(request, id);
-            }
+            KafkaTransactions.checkedId(request, id);
         } catch (ApiException refused) {
             return error(Errors.forException(refused), String.valueOf(refused.getMessage()));
         }

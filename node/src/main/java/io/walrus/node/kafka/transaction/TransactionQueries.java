@@ -26,10 +26,7 @@ import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * ListTransactions and DescribeTransactions. A token sees the ids that it may use, and an
- * administrator of all topics sees every id.
- */
+/** ListTransactions and DescribeTransactions. A token sees only the ids that it may use. */
 final class TransactionQueries {
 
     private final KafkaServices services;
@@ -42,7 +39,11 @@ final class TransactionQueries {
     CompletionStage<ListTransactionsResponseData> list(KafkaRequest request) {
         var data = request.data(ListTransactionsRequestData.class);
         Predicate<TransactionReport> isWanted =
-                filterOf(data).and(report -> maySee(request, report.producer().id()));
+                filterOf(data)
+                        .and(
+                                report ->
+                                        request.rights()
+                                                .mayUseTransactionalId(report.producer().id()));
         var response =
                 new ListTransactionsResponseData()
                         .setUnknownStateFilters(
@@ -116,7 +117,7 @@ final class TransactionQueries {
             var result =
                     new DescribeTransactionsResponseData.TransactionState().setTransactionalId(id);
             response.transactionStates().add(result);
-            if (maySee(request, id)) {
+            if (request.rights().mayUseTransactionalId(id)) {
                 // The Java client gives up after COORDINATOR_NOT_AVAILABLE here.
                 result.setErrorCode(Errors.NOT_COORDINATOR.code());
                 all =
@@ -166,10 +167,6 @@ final class TransactionQueries {
         var byId = new LinkedHashMap<String, TransactionReport>();
         oldestFirst.forEach(report -> byId.put(report.producer().id(), report));
         return List.copyOf(byId.values());
-    }
-
-    private static boolean maySee(KafkaRequest request, String id) {
-        return request.rights().mayUseTransactionalId(id) || request.rights().mayAdministerAll();
     }
 
     private static String stateOf(TransactionReport report) {

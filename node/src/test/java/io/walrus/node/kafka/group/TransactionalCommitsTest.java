@@ -129,7 +129,7 @@ final class TransactionalCommitsTest {
         end(1, true);
 
         assertThat(stable()).isEqualTo(-1L);
-        assertThat(stored().state().bytes()).isZero();
+        assertThat(forRetention()).isEmpty();
     }
 
     @Test

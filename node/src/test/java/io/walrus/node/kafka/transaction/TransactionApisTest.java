@@ -60,8 +60,6 @@ final class TransactionApisTest {
             }
         }
 
-        // Small replies make the node read ahead, which the first consumer leaves unclaimed.
-        readTo(consumer(partition, "read_uncommitted"), 1);
         assertThat(readTo(consumer(partition, "read_committed"), 70)).isEqualTo(committed);
         assertThat(readTo(consumer(partition, "read_uncommitted"), 70)).isEqualTo(all);
         assertThat(describe("mixed").producerEpoch())
