@@ -47,6 +47,8 @@ class BackupTest extends BackupFixture {
 
         source.cli("backup " + backup, "PAUSE", () -> source.run("TXEND " + producer + " commit"))
                 .succeeded();
+        // The other tests share this cluster.
+        source.run("DELETE __group.0.transactions");
 
         try (var target = target()) {
             target.cli("restore " + backup).succeeded();
