@@ -2,6 +2,7 @@ package io.walrus.bench.kafka;
 
 import static java.util.stream.Collectors.joining;
 
+import io.walrus.bench.engine.KafkaBrokerMain;
 import io.walrus.bench.wire.Peers;
 import io.walrus.it.process.WalrusJar;
 import java.io.IOException;
@@ -36,7 +37,9 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 final class Brokers implements AutoCloseable {
     enum Kind {
         WALRUS,
-        KAFKA;
+        KAFKA,
+        /** Another build of Walrus. */
+        BASELINE;
 
         String label() {
             return name().toLowerCase(Locale.ROOT);
@@ -101,10 +104,7 @@ final class Brokers implements AutoCloseable {
         for (int node = 0; node < nodes; node++) {
             Path data = Files.createDirectories(dir.resolve("node" + node));
             ProcessBuilder command =
-                    kind == Kind.WALRUS
-                            ? walrus(node, data)
-                            : KafkaCommand.of(
-                                    node, ports, data, clusterId, List.of("-Xmx" + options.heap));
+                    kind == Kind.KAFKA ? kafka(node, data) : walrus(node, data);
             command.environment()
                     .put("XDG_CACHE_HOME", usesClassArchive ? cacheDir().toString() : "/dev/null");
             processes.add(
@@ -150,11 +150,26 @@ final class Brokers implements AutoCloseable {
         }
     }
 
+    /** The transaction log gets the same replicas and durability as the topics. */
+    private ProcessBuilder kafka(int node, Path data) {
+        List<String> settings = new ArrayList<>();
+        settings.add("transaction.state.log.replication.factor=" + nodes);
+        settings.add("transaction.state.log.min.isr=" + (nodes / 2 + 1));
+        if (isDurable) {
+            settings.add("log.flush.interval.messages=1");
+        }
+        settings.addAll(options.brokerSettings);
+        List<String> jvm = new ArrayList<>(List.of("-Xmx" + options.heap));
+        settings.forEach(setting -> jvm.add("-D" + KafkaBrokerMain.SETTING_PREFIX + setting));
+        return KafkaCommand.of(node, ports, data, clusterId, jvm);
+    }
+
     private ProcessBuilder walrus(int node, Path data) {
+        Path launcher = kind == Kind.BASELINE ? Path.of(options.baseline, "node/target/walrus") : WalrusJar.path().resolveSibling("walrus");
         List<String> command =
                 new ArrayList<>(
                         List.of(
-                                WalrusJar.path().resolveSibling("walrus").toString(),
+                                launcher.toString(),
                                 "node",
                                 "--node-id",
                                 Integer.toString(node + 1),
@@ -194,9 +209,6 @@ final class Brokers implements AutoCloseable {
         Map<String, String> configs = new HashMap<>(settings);
         if (kind == Kind.KAFKA) {
             configs.put("min.insync.replicas", Integer.toString(nodes / 2 + 1));
-            if (isDurable) {
-                configs.put("flush.messages", "1");
-            }
         }
         admin.createTopics(List.of(new NewTopic(topic, partitions, (short) nodes).configs(configs)))
                 .all()

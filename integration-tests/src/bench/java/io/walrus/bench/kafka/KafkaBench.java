@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
+import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.NetworkClient;
 import org.slf4j.LoggerFactory;
 
@@ -48,7 +49,7 @@ public final class KafkaBench {
         this.progress = progress;
         this.memory = memory;
         this.tools = new PerfTools(options);
-        this.results = new Results(rows);
+        this.results = new Results(rows, options.reference());
     }
 
     /** Runs the suite and returns the exit code. */
@@ -93,7 +94,7 @@ public final class KafkaBench {
     /** Returns false if a run failed. The results until then are kept. */
     private boolean measureAll() {
         try {
-            if (options.systems.contains(Brokers.Kind.WALRUS)) {
+            if (options.systems.contains(Brokers.Kind.WALRUS) && options.baseline.isEmpty()) {
                 Brokers.createClassArchive(options);
             }
             for (int nodes : List.of(1, 3)) {
@@ -136,14 +137,15 @@ public final class KafkaBench {
             for (Brokers.Kind system : options.systems) {
                 Brokers brokers = new Brokers(system, nodes, isDurable, options);
                 clusters.add(brokers);
-                brokers.start(true);
+                // The launcher would create the archive of a second jar during the runs.
+brokers.start(options.baseline.isEmpty());
                 warmUp(brokers, workloads);
             }
             for (int round = 0; round < options.rounds; round++) {
                 for (Workload workload : workloads) {
                     for (Brokers brokers : clusters) {
                         memory.giveToNextRun();
-                        produceAndConsume(brokers, workload, true);
+                        runWorkload(brokers, workload, true);
                         memory.stop();
                     }
                 }
@@ -163,8 +165,33 @@ public final class KafkaBench {
         for (int run = 0;
                 run < workloads.size() || secondsSince(start) < options.warmupSeconds;
                 run++) {
-            produceAndConsume(brokers, workloads.get(run % workloads.size()), false);
+            runWorkload(brokers, workloads.get(run % workloads.size()), false);
         }
+    }
+
+    private void runWorkload(Brokers brokers, Workload workload, boolean isMeasured) throws Exception {
+        List<Measure> small = List.of(Measure.TXN_COMMITS, Measure.TXN_P50, Measure.TXN_P99);
+        if (workloads(row -> small.contains(row.measure())).contains(workload)) {
+            commitSmallTransactions(brokers, workload, isMeasured);
+        }
+        if (workloads(row -> !small.contains(row.measure())).contains(workload)) {
+            produceAndConsume(brokers, workload, isMeasured);
+        }
+    }
+
+    private void commitSmallTransactions(Brokers brokers, Workload workload, boolean isMeasured) throws Exception {
+        String topic = brokers.createTopic(workload.partitions(), Map.of());
+        try (Transactions transactions = new Transactions(brokers, topic, options)) {
+            Histogram micros = transactions.visibilityMicros();
+            double rate = transactions.commitsPerSecond();
+            if (isMeasured) {
+                String note = ", of " + micros.getTotalCount() + " commits";
+                report(brokers, Measure.TXN_COMMITS, workload, rate, "");
+                report(brokers, Measure.TXN_P50, workload, micros.getValueAtPercentile(50), note);
+                report(brokers, Measure.TXN_P99, workload, micros.getValueAtPercentile(99), note);
+            }
+        }
+        brokers.deleteTopic(topic);
     }
 
     private void produceAndConsume(Brokers brokers, Workload workload, boolean isMeasured)
@@ -195,6 +222,24 @@ public final class KafkaBench {
             report(brokers, Measure.MEMORY_ANONYMOUS, workload, brokers.memoryMib("RssAnon"), "");
         }
         brokers.deleteTopic(topic);
+        if (isSelected(Measure.TXN_PRODUCE, workload) || isSelected(Measure.TXN_SHARE, workload)) {
+            double transactional = produceInTransactions(brokers, workload, records);
+            if (isMeasured) {
+                report(brokers, Measure.TXN_PRODUCE, workload, transactional, "");
+                report(brokers, Measure.TXN_SHARE, workload, 100 * transactional / rate, "");
+            }
+        }
+    }
+
+    private double produceInTransactions(Brokers brokers, Workload workload, long records) throws Exception {
+        String topic = brokers.createTopic(workload.partitions(), Map.of());
+        double rate = tools.produce(brokers, topic, workload.codec(), records, "--transaction-duration-ms", "100");
+        long offsets = brokers.recordCount(topic, workload.partitions());
+        if (offsets < records) {
+            throw new IOException("expected at least " + records + " offsets in " + topic + ", got " + offsets);
+        }
+        brokers.deleteTopic(topic);
+        return rate;
     }
 
     private double produce(Brokers brokers, String topic, Workload workload, long records)

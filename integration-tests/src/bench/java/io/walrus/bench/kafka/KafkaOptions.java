@@ -15,6 +15,7 @@ final class KafkaOptions {
               --rows a,b            only these rows; * matches any text, as in 'durable-*,*-lz4-n1-*'
               --list                print the rows and measure nothing
               --only SYSTEM         run only walrus or only kafka
+              --baseline DIR        compare with the Walrus of this built checkout instead of Kafka
               --rounds N            interleaved rounds (3)
               --seconds S           approximate duration of each run (2)
               --warmup S            load on each system before its first round (60)
@@ -22,6 +23,7 @@ final class KafkaOptions {
               --mib-max N           maximum payload that one run writes (768)
               --producer "K=V ..."  more producer properties
               --consumer "K=V ..."  more consumer properties
+              --broker "K=V ..."    more settings for the Kafka brokers
               --heap SIZE           -Xmx of every server (1g)
               --walrus-jvm "FLAGS"  more JVM options for the Walrus nodes, such as a profiler
               --walrus-flags "..."  more flags for 'walrus node'
@@ -32,7 +34,8 @@ final class KafkaOptions {
               --check               exit with 1 if a target is missed
             """;
 
-    List<Brokers.Kind> systems = List.of(Brokers.Kind.values());
+    List<Brokers.Kind> systems = List.of(Brokers.Kind.WALRUS, Brokers.Kind.KAFKA);
+    String baseline = "";
     int rounds = 3;
     double seconds = 2;
     double warmupSeconds = 60;
@@ -40,6 +43,7 @@ final class KafkaOptions {
     int mibMax = 768;
     List<String> producerProperties = List.of();
     List<String> consumerProperties = List.of();
+    List<String> brokerSettings = List.of();
     String heap = "1g";
     String walrusJvm = "";
     List<String> walrusFlags = List.of();
@@ -80,6 +84,11 @@ final class KafkaOptions {
             case "--rows" -> rowPatterns = List.of(value.split(","));
             case "--only" ->
                     systems = List.of(Brokers.Kind.valueOf(value.toUpperCase(Locale.ROOT)));
+            case "--baseline" -> {
+                baseline = value;
+                systems = List.of(Brokers.Kind.WALRUS, Brokers.Kind.BASELINE);
+            }
+            case "--broker" -> brokerSettings = words(value);
             case "--rounds" -> rounds = Integer.parseInt(value);
             case "--seconds" -> seconds = Double.parseDouble(value);
             case "--warmup" -> warmupSeconds = Double.parseDouble(value);
@@ -97,6 +106,11 @@ final class KafkaOptions {
         }
     }
 
+    /** Returns the system that Walrus is compared with. */
+    Brokers.Kind reference() {
+        return baseline.isEmpty() ? Brokers.Kind.KAFKA : Brokers.Kind.BASELINE;
+    }
+
     /** Returns the rows that {@code --rows} selects. */
     List<KafkaRow> select(List<KafkaRow> all) {
         for (String pattern : rowPatterns) {
@@ -105,9 +119,15 @@ final class KafkaOptions {
                         "no row matches '" + pattern + "'; --list prints the rows");
             }
         }
-        return all.stream()
+        List<KafkaRow> selected = all.stream()
                 .filter(row -> rowPatterns.stream().anyMatch(pattern -> matches(pattern, row)))
                 .toList();
+        for (KafkaRow row : selected) {
+            if (!baseline.isEmpty() && (row.measure().needsNewServers() || row.measure().isOfSealedData())) {
+                throw new IllegalArgumentException("--baseline cannot measure " + row.name() + "; select others with --rows");
+            }
+        }
+        return selected;
     }
 
     private static boolean matches(String pattern, KafkaRow row) {

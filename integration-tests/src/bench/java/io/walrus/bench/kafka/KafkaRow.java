@@ -15,6 +15,11 @@ record KafkaRow(Measure measure, Workload workload) {
         DURABLE("durable-%3$s-n%1$d-p%2$d", "records/s", 3),
         PRODUCE("produce-%3$s-n%1$d-p%2$d", "records/s", 1),
         CONSUME("consume-%3$s-n%1$d-p%2$d", "records/s", 1),
+        TXN_COMMITS("txn-commits-%4$s-n%1$d", "commits/s", 2),
+        TXN_P50("txn-p50-%4$s-n%1$d", "µs", 1),
+        TXN_P99("txn-p99-%4$s-n%1$d", "µs", 1),
+        TXN_PRODUCE("txn-produce-%4$s-n%1$d", "records/s", Double.NaN),
+        TXN_SHARE("txn-share-%4$s-n%1$d", "% of the rate without", Double.NaN),
         START("start-n%d", "ms", 0.5),
         FIRST_START("first-start-n%d", "ms", Double.NaN),
         MEMORY_IDLE("memory-idle-n%d", "MiB per node", 0.5),
@@ -39,7 +44,11 @@ record KafkaRow(Measure measure, Workload workload) {
         }
 
         boolean isRate() {
-            return this == DURABLE || this == PRODUCE || this == CONSUME || this == COLD_READ;
+            return unit.endsWith("/s");
+        }
+
+        boolean isTransactional() {
+            return nameFormat.startsWith("txn-");
         }
 
         boolean needsNewServers() {
@@ -90,6 +99,15 @@ record KafkaRow(Measure measure, Workload workload) {
                 rows.add(new KafkaRow(measure, new Workload(1, 1, "none", false)));
             }
         }
+        for (Measure measure : Measure.values()) {
+            if (measure.isTransactional()) {
+                for (boolean isDurable : List.of(true, false)) {
+                    for (int nodes : List.of(1, 3)) {
+                        rows.add(new KafkaRow(measure, new Workload(nodes, 1, "none", isDurable)));
+                    }
+                }
+            }
+        }
         return rows;
     }
 
@@ -99,6 +117,7 @@ record KafkaRow(Measure measure, Workload workload) {
                 measure.nameFormat,
                 workload.nodes(),
                 workload.partitions(),
-                workload.codec());
+                workload.codec(),
+ workload.isDurable() ? "durable" : "no-sync");
     }
 }

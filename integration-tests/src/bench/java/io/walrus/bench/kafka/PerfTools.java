@@ -73,8 +73,8 @@ final class PerfTools {
         return payloadBytes;
     }
 
-    /** Produces the records and returns the rate per second. */
-    double produce(Brokers brokers, String topic, String codec, long records) throws Exception {
+    /** Produces the records and returns the rate per second. The flags go to the tool. */
+    double produce(Brokers brokers, String topic, String codec, long records, String... flags) throws Exception {
         List<String> arguments =
                 new ArrayList<>(
                         List.of(
@@ -92,6 +92,7 @@ final class PerfTools {
                                 "acks=all",
                                 "compression.type=" + codec));
         arguments.addAll(options.producerProperties);
+        arguments.addAll(List.of(flags));
         String output = run(ProducerPerformance::main, arguments);
         Matcher total = PRODUCED.matcher(output);
         if (!total.find() || Long.parseLong(total.group(1)) != records) {

@@ -13,9 +13,11 @@ final class Results {
     private record Series(KafkaRow row, Brokers.Kind system) {}
 
     private final List<KafkaRow> rows;
+    private final Brokers.Kind reference;
     private final Map<Series, List<Double>> scores = new HashMap<>();
 
-    Results(List<KafkaRow> rows) {
+    Results(List<KafkaRow> rows, Brokers.Kind reference) {
+        this.reference = reference;
         this.rows = rows;
     }
 
@@ -25,14 +27,14 @@ final class Results {
 
     boolean reachesAllTargets() {
         return rows.stream()
-                .allMatch(row -> Double.isNaN(row.measure().target) || reachesTarget(row));
+                .allMatch(row -> !hasTarget(row) || reachesTarget(row));
     }
 
     /** Returns a Markdown table of medians, each with its minimum and maximum. */
     String table() {
         StringBuilder table =
                 new StringBuilder(
-                        "| Row | Unit | Walrus | Kafka | Walrus ÷ Kafka | Target |\n|---|---|---:|---:|---:|---|\n");
+                        "| Row | Unit | Walrus | %1$s | Walrus ÷ %1$s | Target |\n|---|---|---:|---:|---:|---|\n".formatted(reference == Brokers.Kind.KAFKA ? "Kafka" : "Baseline"));
         for (KafkaRow row : rows) {
             String format = row.measure() == KafkaRow.Measure.DISK ? "%.1f" : "%,.0f";
             table.append(
@@ -42,7 +44,7 @@ final class Results {
                             row.name(),
                             row.measure().unit,
                             cell(format, scores(row, Brokers.Kind.WALRUS)),
-                            cell(format, scores(row, Brokers.Kind.KAFKA)),
+                            cell(format, scores(row, reference)),
                             cell("%.2f", ratios(row)),
                             verdict(row)));
         }
@@ -50,12 +52,16 @@ final class Results {
     }
 
     private String verdict(KafkaRow row) {
-        if (Double.isNaN(row.measure().target) || ratios(row).length == 0) {
+        if (!hasTarget(row) || ratios(row).length == 0) {
             return "";
         }
         return (reachesTarget(row) ? "reached " : "missed ")
                 + (row.measure().isRate() ? "≥ " : "≤ ")
                 + row.measure().target;
+    }
+
+    private boolean hasTarget(KafkaRow row) {
+        return reference == Brokers.Kind.KAFKA && !Double.isNaN(row.measure().target);
     }
 
     private boolean reachesTarget(KafkaRow row) {
@@ -68,9 +74,9 @@ final class Results {
     /** Each ratio compares two runs of the same round. */
     private double[] ratios(KafkaRow row) {
         double[] walrus = scores(row, Brokers.Kind.WALRUS);
-        double[] kafka = scores(row, Brokers.Kind.KAFKA);
-        return IntStream.range(0, Math.min(walrus.length, kafka.length))
-                .mapToDouble(round -> walrus[round] / kafka[round])
+        double[] other = scores(row, reference);
+        return IntStream.range(0, Math.min(walrus.length, other.length))
+                .mapToDouble(round -> walrus[round] / other[round])
                 .toArray();
     }
 

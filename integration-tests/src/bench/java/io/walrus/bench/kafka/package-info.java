@@ -9,6 +9,11 @@
  *       --fsync none} and Kafka's default.
  *   <li>{@code consume} has one group member read from the page cache, and excludes the time to
  *       join.
+ *   <li>{@code txn-commits} has one producer commit ten records at a time to one partition. {@code
+ *       txn-p50} and {@code txn-p99} run from the call that commits ten stored records until a
+ *       waiting {@code read_committed} consumer has them. {@code txn-produce} commits every 100 ms,
+ *       and {@code txn-share} compares that with the preceding run without transactions. Kafka's
+ *       transaction log is replicated and synced like the topic.
  *   <li>{@code start} runs from launching the nodes on empty directories, through creating a topic,
  *       to the first acknowledged record. {@code first-start} lacks Walrus's class-data archive.
  *   <li>{@code memory-idle} is the resident memory after that record, and {@code memory-busy} after
