@@ -2,17 +2,19 @@
 
     create TOPIC                   creates a topic with three partitions
     produce TOPIC CODEC            sends the records on standard input with an idempotent producer
-    consume TOPIC GROUP COUNT P    prints COUNT records and commits; P is "consumer" for KIP-848
+    consume TOPIC GROUP COUNT P    prints COUNT records and commits; P is "consumer" for KIP-848, "classic",
+                                   or "read_committed" for the classic protocol with that isolation level
     change TOPIC                   grows the topic to five partitions, sets retention.ms to 86400000,
                                    and deletes the first 150 records of partition 0
     describe TOPIC GROUP           prints what the admin API reports about both
     list                           prints the names of all topics and groups
     delete TOPIC GROUP             deletes both
-    transaction                    initialises a transactional producer
+    transaction TOPIC END          stores the records on standard input in a transaction; END is "commit" or "abort"
 
 Records are JSON lines. BOOTSTRAP, SASL_MECHANISM, SASL_USER and SASL_PASSWORD are in the environment.
 """
 
+import itertools
 import json
 import re
 import time
@@ -21,16 +23,13 @@ from dataclasses import replace
 import install
 from install import VERSIONS
 from servers import USER, Cluster
-from shell import eventually, expect, refusal, run
+from shell import eventually, expect, lines, refusal, run
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 SCRAM = ["SCRAM-SHA-256", "SCRAM-SHA-512"]
 PARTITIONS = 3
 AN_HOUR_AGO = (int(time.time()) - 3600) * 1000
 AUTHENTICATION_ERROR = re.compile("authentication", re.IGNORECASE)
-TRANSACTION_ERROR = re.compile("Walrus does not support transactions")
-# Some clients drop the broker's message and report only the error code.
-TRANSACTION_ERROR_CODE = re.compile("cluster.?authorization.?failed|not authorized", re.IGNORECASE)
 
 
 def sample(start, end):
@@ -53,7 +52,6 @@ def by_partition(records):
 class Library:
     codecs = CODECS
     has_consumer_protocol = False
-    transaction_error = TRANSACTION_ERROR_CODE
 
     def __init__(self, command, version):
         self.command = command
@@ -113,15 +111,32 @@ class Library:
         refusal([*self.command, "list"], AUTHENTICATION_ERROR, env=environment(replace(stranger, mechanism=SCRAM[0])))
         return refusal([*self.command, "list"], AUTHENTICATION_ERROR, env=environment(stranger))
 
-    def transactions(self, cluster, _topic):
-        return refusal([*self.command, "transaction"], self.transaction_error, env=environment(cluster))
+    def transactions(self, cluster, topic):
+        """Each transaction spans segments. The second consumer resumes in front of aborted records."""
+        def without_offsets(records):
+            return [record | {"offset": None} for record in by_partition(records)]
+
+        self.call(cluster, "create", topic)
+        batches = (sample(start, start + 450) for start in itertools.count(0, 450))
+        for ends in (["abort", "commit", "abort", "commit"], ["abort", "commit"]):
+            committed = []
+            for end, records in zip(ends, batches):
+                self.call(cluster, "transaction", topic, end, stdin=lines(map(json.dumps, records)))
+                committed += records if end == "commit" else []
+            read = self.consume(cluster, topic, len(committed), "read_committed")
+            expect(without_offsets(read), without_offsets(committed))
+            # Markers take offsets too. A lower offset would mean that the aborted records were never stored.
+            assert read[-1]["offset"] > committed[-1]["offset"], f"expected offsets for aborted records: {read[-1]}"
 
     def produce(self, cluster, topic, records, codec="none"):
-        self.call(cluster, "produce", topic, codec, stdin="".join(json.dumps(record) + "\n" for record in records))
+        self.call(cluster, "produce", topic, codec, stdin=lines(map(json.dumps, records)))
 
     def expect_next(self, cluster, topic, records, protocol="classic"):
-        lines = self.call(cluster, "consume", topic, f"{topic}-readers", len(records), protocol).splitlines()
-        expect(by_partition(map(json.loads, lines)), by_partition(records))
+        expect(self.consume(cluster, topic, len(records), protocol), by_partition(records))
+
+    def consume(self, cluster, topic, count, protocol):
+        output = self.call(cluster, "consume", topic, f"{topic}-readers", count, protocol)
+        return by_partition(map(json.loads, output.splitlines()))
 
     def call(self, cluster, *arguments, stdin=""):
         return run([*self.command, *arguments], stdin=stdin, env=environment(cluster))
@@ -134,7 +149,6 @@ def environment(cluster):
 
 class ConfluentKafka(Library):
     has_consumer_protocol = True
-    transaction_error = TRANSACTION_ERROR
 
     def __init__(self):
         super().__init__(install.python("confluent.py"), VERSIONS["pip"]["confluent-kafka"])

@@ -122,10 +122,19 @@ def kcat():
 @functools.cache
 def java() -> list[str]:
     """Returns a java command that has Kafka's tools, Streams and Connect on its class path."""
-    require("mvn", "Kafka's own tools")
-    pom = SOURCES / "kafka/pom.xml"
-    directory = install("kafka", [["mvn", "-B", "-q", "-f", pom, "dependency:copy-dependencies",
-                                   f"-Dkafka.version={KAFKA_VERSION}", f"-DoutputDirectory={BUILD / 'kafka'}"]],
+    return java_with("kafka", [f"kafka.version={KAFKA_VERSION}"])
+
+
+def flink() -> list[str]:
+    """Returns a java command for Flink, whose connector brings its own version of Kafka's client."""
+    return java_with("flink", pins("maven", "="))
+
+
+def java_with(name: str, properties: list[str]) -> list[str]:
+    require("mvn", f"Downloading the jars of {name}")
+    pom = SOURCES / name / "pom.xml"
+    directory = install(name, [["mvn", "-B", "-q", "-f", pom, "dependency:copy-dependencies",
+                                *(f"-D{setting}" for setting in properties), f"-DoutputDirectory={BUILD / name}"]],
                         inputs=pom.read_text())
     return ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", f"{directory}/*"]

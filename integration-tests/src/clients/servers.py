@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Protocol
 
 import install
-from shell import Command, background, eventually, free_port, lines, run, scratch
+from shell import TIMEOUT_SECONDS, Command, attempt, background, eventually, free_port, lines, run, scratch
 
 USER = "clients"
 ENVIRONMENT = {"WALRUS_WARM_UP": "0", "WALRUS_BUSY_POLL": "0", "JDK_JAVA_OPTIONS": "-Xmx512m"}
@@ -38,6 +38,8 @@ class Layout:
     rebalance_delay_millis: int = 0
     # Small segments make a test cross rollovers, and with them changes of leader. Kafka ignores this.
     segment_entries: int | None = None
+    # Kafka needs three controllers to survive the crash of any broker. Walrus ignores this.
+    controllers: int = 1
     # A further port, on which these users log in with their passwords.
     sasl_port: int | None = None
     users: Mapping[str, str] = field(default_factory=dict)
@@ -61,8 +63,11 @@ class Server:
         self.running = contextlib.ExitStack()
         self.starts: list[tuple[subprocess.Popen[bytes], Path]] = []
 
+    def is_running(self) -> bool:
+        return bool(self.starts) and self.starts[-1][0].poll() is None
+
     def launch(self) -> None:
-        if not self.starts or self.starts[-1][0].poll() is not None:
+        if not self.is_running():
             log_name = f"{self.name}-{len(self.starts) + 1}" if self.starts else self.name
             self.starts.append(self.running.enter_context(background(self.command, log_name, self.environment)))
 
@@ -76,10 +81,14 @@ class Server:
         process.terminate()
         process.wait(120)
 
-    def crash_and_restart(self) -> None:
+    def kill(self) -> None:
+        assert self.is_running(), f"{self.name} ended before it was killed:\n{self.output()[-2000:]}"
         process, _ = self.starts[-1]
         process.kill()
         process.wait()
+
+    def crash_and_restart(self) -> None:
+        self.kill()
         self.launch()
         self.await_ready()
 
@@ -98,6 +107,9 @@ def start_all(group: Sequence[Server], servers: contextlib.ExitStack) -> None:
 class Product(Protocol):
     def start(self, name: str, layout: Layout, servers: contextlib.ExitStack) -> list[Server]:
         """Starts an empty cluster that stops with the ExitStack, and returns its brokers in the order of their ids."""
+
+    def await_settled(self, brokers: Sequence[Server]) -> None:
+        """Waits until a cluster of three can lose any one of its brokers."""
 
 
 class Walrus:
@@ -133,6 +145,14 @@ class Walrus:
         start_all(others, servers)
         return nodes
 
+    def cli(self, node: Server) -> Command:
+        return [*self.command, "--addr", f"127.0.0.1:{node.command[node.command.index('--client-port') + 1]}"]
+
+    def await_settled(self, brokers: Sequence[Server]) -> None:
+        # Until both followers vote, a crash would stop the cluster instead of causing a failover.
+        eventually(lambda: attempt([*self.cli(brokers[0]), "cluster", "nodes"]).stdout.split().count("voter"), 2,
+                   TIMEOUT_SECONDS)
+
 
 def tokens_file(users: Mapping[str, str]) -> dict[str, object]:
     """Gives each user all rights, with a password that is both a token and a SCRAM password."""
@@ -153,40 +173,43 @@ def scram_verifier(digest: str, password: str) -> str:
 
 
 class Kafka:
-    """Apache Kafka, whose behaviour is the reference. Broker 1 is also the controller."""
+    """Apache Kafka, whose behaviour is the reference. The first brokers are also controllers."""
 
     def __init__(self) -> None:
         self.java = [*install.java(), "-Dorg.slf4j.simpleLogger.log.kafka.server.KafkaRaftServer=info"]
 
     def start(self, name: str, layout: Layout, servers: contextlib.ExitStack) -> list[Server]:
         data = scratch(name)
-        controller = f"127.0.0.1:{free_port()}"
+        controllers = {n: f"127.0.0.1:{free_port()}" for n in range(1, layout.controllers + 1)}
         cluster_id = secrets.token_hex(11)
         credentials = [f"--add-scram=SCRAM-SHA-{bits}=[name={user},password={password}]"
                        for user, password in layout.users.items() for bits in (256, 512)]
         brokers = []
         for n in range(1, len(layout.ports) + 1):
             config = data / f"broker{n}.properties"
-            settings = self.settings(n, layout, controller) | {"log.dirs": data / f"broker{n}"}
+            settings = self.settings(n, layout, controllers) | {"log.dirs": data / f"broker{n}"}
             config.write_text(lines(f"{key}={value}" for key, value in settings.items()))
             run([*self.java, "kafka.tools.StorageTool", "format", "-t", cluster_id, "-c", config, *credentials])
             brokers.append(Server(f"{name}/broker{n}", [*self.java, "kafka.Kafka", config], "Kafka Server started"))
         start_all(brokers, servers)
         return brokers
 
+    def await_settled(self, brokers: Sequence[Server]) -> None:
+        """The voters are fixed, so there is nothing to wait for."""
+
     @staticmethod
-    def settings(n: int, layout: Layout, controller: str) -> dict[str, object]:
+    def settings(n: int, layout: Layout, controllers: Mapping[int, str]) -> dict[str, object]:
         replicas = min(3, len(layout.ports))
         sasl = f",SASL_PLAINTEXT://127.0.0.1:{layout.sasl_port}" if layout.sasl_port and n == 1 else ""
         passwords = " ".join(f'user_{user}="{password}"' for user, password in layout.users.items())
         login = "listener.name.sasl_plaintext.{}.sasl.jaas.config".format
         return {
             "node.id": n,
-            "process.roles": "broker,controller" if n == 1 else "broker",
-            "controller.quorum.voters": f"1@{controller}",
+            "process.roles": "broker,controller" if n in controllers else "broker",
+            "controller.quorum.voters": ",".join(f"{voter}@{address}" for voter, address in controllers.items()),
             "controller.listener.names": "CONTROLLER",
             "listeners": f"PLAINTEXT://127.0.0.1:{layout.ports[n - 1]}{sasl}"
-                         + (f",CONTROLLER://{controller}" if n == 1 else ""),
+                         + (f",CONTROLLER://{controllers[n]}" if n in controllers else ""),
             "advertised.listeners": f"PLAINTEXT://{layout.address(n)}{sasl}",
             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
             "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
@@ -194,6 +217,8 @@ class Kafka:
             login("scram-sha-256"): "org.apache.kafka.common.security.scram.ScramLoginModule required;",
             login("scram-sha-512"): "org.apache.kafka.common.security.scram.ScramLoginModule required;",
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            # Until they have elected a leader, controllers answer only super users.
+            "super.users": "User:ANONYMOUS" if len(controllers) > 1 else "",
             "allow.everyone.if.no.acl.found": "true",
             "group.initial.rebalance.delay.ms": layout.rebalance_delay_millis,
             "num.partitions": layout.partitions,
@@ -203,14 +228,16 @@ class Kafka:
             "offsets.topic.num.partitions": 3,
             "transaction.state.log.replication.factor": replicas,
             "transaction.state.log.min.isr": 1,
+            "transaction.state.log.num.partitions": 3,
+            "transaction.max.timeout.ms": 3_600_000,
             "share.coordinator.state.topic.replication.factor": replicas,
             "share.coordinator.state.topic.min.isr": 1,
         } | ({"broker.rack": n} if layout.racks else {})
 
 
-def start_for_clients(walrus: Walrus, servers: contextlib.ExitStack) -> tuple[Cluster, Cluster]:
+def start_for_clients(product: Product, servers: contextlib.ExitStack) -> tuple[Cluster, Cluster]:
     """Returns a cluster of three nodes with tiny segments, and a single node that requires SASL."""
     token = secrets.token_hex(32)
     layout = Layout([free_port() for _ in range(3)], segment_entries=100, sasl_port=free_port(), users={USER: token})
-    walrus.start("walrus", layout, servers)
+    product.start("shared", layout, servers)
     return Cluster(layout.bootstrap), Cluster(f"127.0.0.1:{layout.sasl_port}", token)

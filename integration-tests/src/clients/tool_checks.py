@@ -6,10 +6,11 @@ import itertools
 import json
 import re
 import signal
+import subprocess
 from dataclasses import replace
 
 import install
-from driver_checks import AUTHENTICATION_ERROR, CODECS, SCRAM, TRANSACTION_ERROR
+from driver_checks import AUTHENTICATION_ERROR, CODECS, SCRAM
 from servers import USER, Cluster, Layout
 from shell import (SOURCES, TIMEOUT_SECONDS, attempt, background, eventually, expect, free_port, http_status, lines,
                    refusal, run, scratch)
@@ -61,8 +62,20 @@ class Kcat:
         return refusal(self.command(Cluster(cluster.bootstrap, "not-the-token"), "-L"), AUTHENTICATION_ERROR)
 
     def transactions(self, cluster, topic):
-        command = self.command(cluster, "-P", "-t", topic, "-X", "transactional.id=kcat")
-        return refusal(command, TRANSACTION_ERROR, stdin="a\n")
+        """kcat commits at the end of its input, and aborts if it was told to terminate."""
+        def read(isolation):
+            return self.call(cluster, "-C", "-t", topic, "-e", "-X", f"isolation.level={isolation}").split()
+
+        transactional = ["-X", f"transactional.id={topic}"]
+        self.send(cluster, topic, range(250), *transactional)
+        command = [str(word) for word in self.command(cluster, "-P", "-t", topic, *transactional)]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, bufsize=0) as aborting:
+            aborting.stdin.write(b"aborted\n" * 512)
+            eventually(lambda: "aborted" in read("read_uncommitted"), True)
+            eventually(lambda: read("read_committed"), [str(n) for n in range(250)])
+            aborting.terminate()
+        self.send(cluster, topic, range(250, 500), *transactional)
+        eventually(lambda: read("read_committed"), [str(n) for n in range(500)])
 
     def send(self, cluster, topic, values, *options):
         self.call(cluster, "-P", "-t", topic, "-X", "enable.idempotence=true", *options, stdin=lines(values))
@@ -182,9 +195,14 @@ class ConsoleTools(KafkaTools):
         return refusal(self.command(stranger, "TopicCommand", "--list"), AUTHENTICATION_ERROR)
 
     def transactions(self, cluster, topic):
-        command = self.command(cluster, "ProducerPerformance", "--topic", topic, "--transactional-id", "java",
-                               "--num-records", 1, "--record-size", 1, "--throughput", -1)
-        return refusal(command, TRANSACTION_ERROR)
+        self.create(cluster, topic, 3)
+        # Its stop file exists, so the program ends after one commit, one abort and another commit.
+        run([*self.java, SOURCES / "kafka/Sequences.java", cluster.bootstrap, topic, scratch(topic)])
+        read = self.consume(cluster, topic, "--isolation-level", "read_committed", "--max-messages", 60)
+        expect(sorted(read), [f"{key}:{n}" for key in range(6) for n in range(10)])
+        described = self.call(cluster, "TransactionsCommand", "describe", "--transactional-id", topic)
+        assert "CompleteCommit" in described, described
+        expect(topic in self.call(cluster, "TransactionsCommand", "list").split(), True)
 
 
 class LogCompactionTester(KafkaTools):
@@ -197,10 +215,8 @@ class LogCompactionTester(KafkaTools):
         layout = Layout([free_port() for _ in range(3)], segment_entries=5000)
         with contextlib.ExitStack() as running:
             nodes = walrus.start("compaction", layout, running)
-            port = nodes[0].command[nodes[0].command.index("--client-port") + 1]
-            cli = [*walrus.command, "--addr", f"127.0.0.1:{port}"]
-            # Until both followers vote, a crash would stop the cluster instead of causing a failover.
-            eventually(lambda: run([*cli, "cluster", "nodes"]).split().count("voter"), 2, TIMEOUT_SECONDS)
+            walrus.await_settled(nodes)
+            cli = walrus.cli(nodes[0])
             command = self.command(Cluster(layout.bootstrap), "LogCompactionTester", "--messages", 200_000,
                                    "--topics", 2, "--duplicates", 10, "--percent-deletes", 10, "--sleep", 30)
             tester, log = running.enter_context(background(command, "log-compaction-tester"))

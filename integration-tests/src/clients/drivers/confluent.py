@@ -29,8 +29,11 @@ def create(topic):
 
 
 def produce(topic, codec):
+    send(Producer(CONFIG | {"enable.idempotence": True, "compression.type": codec, "linger.ms": 200}), topic)
+
+
+def send(producer, topic):
     errors = []
-    producer = Producer(CONFIG | {"enable.idempotence": True, "compression.type": codec, "linger.ms": 200})
     for record in map(json.loads, sys.stdin):
         producer.produce(topic, record["value"], record["key"], record["partition"], timestamp=record["timestamp"],
                          headers=[tuple(header) for header in record["headers"]],
@@ -41,6 +44,8 @@ def produce(topic, codec):
 
 
 def consume(topic, group, count, protocol):
+    # This client reads only committed records by default.
+    protocol = "classic" if protocol == "read_committed" else protocol
     consumer = Consumer(CONFIG | {"group.id": group, "group.protocol": protocol, "auto.offset.reset": "earliest",
                                   "enable.auto.commit": False, "check.crcs": True})
     consumer.subscribe([topic])
@@ -96,8 +101,12 @@ def delete(topic, group):
     result(admin.delete_topics([topic]))
 
 
-def transaction():
-    Producer(CONFIG | {"transactional.id": "confluent"}).init_transactions()
+def transaction(topic, end):
+    producer = Producer(CONFIG | {"transactional.id": topic})
+    producer.init_transactions()
+    producer.begin_transaction()
+    send(producer, topic)
+    {"commit": producer.commit_transaction, "abort": producer.abort_transaction}[end]()
 
 
 COMMANDS = {"create": create, "produce": produce, "consume": consume, "change": change, "describe": describe,

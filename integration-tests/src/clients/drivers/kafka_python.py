@@ -30,17 +30,22 @@ def create(topic):
 def produce(topic, codec):
     producer = KafkaProducer(**CONFIG, enable_idempotence=True, compression_type=None if codec == "none" else codec,
                              linger_ms=200, batch_size=200_000)
+    send(producer, topic)
+    producer.close()
+
+
+def send(producer, topic):
     futures = [producer.send(topic, binary(record["value"]), binary(record["key"]),
                              [(name, binary(value)) for name, value in record["headers"]],
                              record["partition"], record["timestamp"])
                for record in map(json.loads, sys.stdin)]
     for future in futures:
         future.get()
-    producer.close()
 
 
-def consume(topic, group, count, _protocol):
-    consumer = KafkaConsumer(topic, **CONFIG, group_id=group, auto_offset_reset="earliest", enable_auto_commit=False)
+def consume(topic, group, count, protocol):
+    consumer = KafkaConsumer(topic, **CONFIG, group_id=group, auto_offset_reset="earliest", enable_auto_commit=False,
+                             isolation_level=protocol if protocol == "read_committed" else "read_uncommitted")
     for record in itertools.islice(consumer, int(count)):
         print(json.dumps({"partition": record.partition, "offset": record.offset, "key": text(record.key),
                           "value": text(record.value), "timestamp": record.timestamp,
@@ -81,8 +86,13 @@ def delete(topic, group):
     admin.delete_topics([topic])
 
 
-def transaction():
-    KafkaProducer(**CONFIG, transactional_id="kafka-python").init_transactions()
+def transaction(topic, end):
+    producer = KafkaProducer(**CONFIG, transactional_id=topic)
+    producer.init_transactions()
+    producer.begin_transaction()
+    send(producer, topic)
+    {"commit": producer.commit_transaction, "abort": producer.abort_transaction}[end]()
+    producer.close()
 
 
 logging.basicConfig(level=logging.WARNING)

@@ -27,13 +27,15 @@ function toMessage(line) {
   return { ...record, headers };
 }
 
+const readMessages = () => readFileSync(0, 'utf8').trim().split('\n').map(toMessage);
+
 const commands = {
   create: (topic) => withAdmin((admin) => admin.createTopics({ topics: [{ topic, numPartitions: 3 }] })),
 
   produce: (topic, codec) => using(kafka.producer({ idempotent: true }), (producer) => producer.send({
     topic,
     compression: { none: CompressionTypes.None, gzip: CompressionTypes.GZIP }[codec],
-    messages: readFileSync(0, 'utf8').trim().split('\n').map(toMessage),
+    messages: readMessages(),
   })),
 
   // The consumer commits after each batch. Disconnecting waits for the fetch that is in flight.
@@ -82,7 +84,11 @@ const commands = {
     await admin.deleteTopics({ topics: [topic] });
   }),
 
-  transaction: () => using(kafka.producer({ transactionalId: 'kafkajs' }), (producer) => producer.transaction()),
+  transaction: (topic, end) => using(kafka.producer({ transactionalId: topic, idempotent: true }), async (producer) => {
+    const transaction = await producer.transaction();
+    await transaction.send({ topic, messages: readMessages() });
+    await transaction[end]();
+  }),
 };
 
 const [command, ...args] = process.argv.slice(2);

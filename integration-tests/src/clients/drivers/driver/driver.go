@@ -35,7 +35,7 @@ type Client interface {
 	Describe(topic, group string) map[string]any
 	List() (topics, groups []string)
 	Delete(topic, group string)
-	Transaction()
+	Transaction(topic string, commit bool, records []Record)
 }
 
 // Main runs the command in the program's arguments.
@@ -58,7 +58,7 @@ func Main(client Client) {
 	case "delete":
 		client.Delete(args[0], args[1])
 	case "transaction":
-		client.Transaction()
+		client.Transaction(args[0], args[1] == "commit", readRecords())
 	default:
 		log.Fatalf("unknown command %s", os.Args[1])
 	}

@@ -48,6 +48,10 @@ func (franz) Create(topic string) {
 // Produce is idempotent by default.
 func (franz) Produce(topic, codec string, records []Record) {
 	client := connect(kgo.ProducerBatchCompression(codecs[codec]), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	send(client, topic, records)
+}
+
+func send(client *kgo.Client, topic string, records []Record) {
 	var batch []*kgo.Record
 	for _, r := range records {
 		record := &kgo.Record{
@@ -66,6 +70,8 @@ func (franz) Consume(topic, group string, count int, protocol string) {
 	options := []kgo.Opt{kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group), kgo.DisableAutoCommit()}
 	if protocol == "consumer" {
 		options = append(options, kgo.ServerSideBalancer())
+	} else if protocol == "read_committed" {
+		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	}
 	client := connect(options...)
 	defer client.Close()
@@ -129,6 +135,9 @@ func (franz) Delete(topic, group string) {
 	Must(admin.DeleteTopic(ctx, topic))
 }
 
-func (franz) Transaction() {
-	Check(connect(kgo.TransactionalID("franz-go")).BeginTransaction())
+func (franz) Transaction(topic string, commit bool, records []Record) {
+	client := connect(kgo.TransactionalID(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	Check(client.BeginTransaction())
+	send(client, topic, records)
+	Check(client.EndTransaction(ctx, kgo.TransactionEndTry(commit)))
 }

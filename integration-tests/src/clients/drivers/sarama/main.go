@@ -66,6 +66,10 @@ func (client) Create(topic string) {
 func (client) Produce(topic, codec string, records []Record) {
 	config := idempotentConfig()
 	Check(config.Producer.Compression.UnmarshalText([]byte(codec)))
+	send(Must(sarama.NewSyncProducer(Brokers, config)), topic, records)
+}
+
+func send(producer sarama.SyncProducer, topic string, records []Record) {
 	var messages []*sarama.ProducerMessage
 	for _, r := range records {
 		message := &sarama.ProducerMessage{
@@ -77,7 +81,7 @@ func (client) Produce(topic, codec string, records []Record) {
 		}
 		messages = append(messages, message)
 	}
-	if failures, ok := Must(sarama.NewSyncProducer(Brokers, config)).SendMessages(messages).(sarama.ProducerErrors); ok {
+	if failures, ok := producer.SendMessages(messages).(sarama.ProducerErrors); ok {
 		Check(failures[0])
 	}
 }
@@ -113,8 +117,11 @@ func (p *printer) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama
 	return nil
 }
 
-func (client) Consume(topic, group string, count int, _ string) {
+func (client) Consume(topic, group string, count int, protocol string) {
 	config := newConfig()
+	if protocol == "read_committed" {
+		config.Consumer.IsolationLevel = sarama.ReadCommitted
+	}
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	consumer := Must(sarama.NewConsumerGroup(Brokers, group, config))
 	ctx, stop := context.WithCancel(context.Background())
@@ -161,8 +168,15 @@ func (client) Delete(topic, group string) {
 	Check(admin.DeleteTopic(topic))
 }
 
-func (client) Transaction() {
+func (client) Transaction(topic string, commit bool, records []Record) {
 	config := idempotentConfig()
-	config.Producer.Transaction.ID = "sarama"
-	Check(Must(sarama.NewSyncProducer(Brokers, config)).BeginTxn())
+	config.Producer.Transaction.ID = topic
+	producer := Must(sarama.NewSyncProducer(Brokers, config))
+	Check(producer.BeginTxn())
+	send(producer, topic, records)
+	if commit {
+		Check(producer.CommitTxn())
+	} else {
+		Check(producer.AbortTxn())
+	}
 }
