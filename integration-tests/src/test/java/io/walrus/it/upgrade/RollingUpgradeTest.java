@@ -27,6 +27,7 @@ import io.walrus.it.process.LoadedJar;
 import io.walrus.it.process.NodesUnderTest;
 import io.walrus.it.process.WalrusJar;
 import io.walrus.it.released.Release;
+import io.walrus.protocol.TransactionalProducer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,6 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>From {@code ee2936d} on, every segment has three replicas, and workers share the entries of
  * both topics, one of them in order by key. From 0.2.0 on, the cluster is at the release's highest
  * feature level, serves Kafka clients throughout, and is backed up by the other version's command.
+ * Transactions are refused until the level is raised.
  *
  * <p>Nothing acknowledged is lost or stored twice, and order holds. While all nodes run, of
  * whatever version, every call succeeds; while one is away, calls fail in no other way than they
@@ -126,7 +128,10 @@ class RollingUpgradeTest {
             upgradeAndRollBack(Release.V0_2_0, released);
 
             kafka.finish();
-            upgradeAndRaiseTheLevel();
+            try (var transactions = new TransactionsAfterUpgrade(cluster)) {
+                upgradeAndRaiseTheLevel(transactions);
+                useTransactions(transactions, released);
+            }
             cluster.passed();
         }
     }
@@ -231,11 +236,17 @@ class RollingUpgradeTest {
     }
 
     /** This comes last, because an upgraded cluster cannot be rolled back. */
-    private void upgradeAndRaiseTheLevel() throws IOException {
+    private void upgradeAndRaiseTheLevel(TransactionsAfterUpgrade transactions) throws IOException {
+        String needsUpgrade = "ERR UNSUPPORTED .*'walrus cluster upgrade'.*";
         upgrade(1);
         upgrade(2);
         assertThat(cluster.ask(1, "UPGRADE 9")).startsWith("ERR UNSUPPORTED");
+        transactions.checkNativeRefusal(1, needsUpgrade);
+        transactions.checkNativeRefusal(3, "ERR .*(NO_COMMAND|unknown command).*");
+        transactions.checkKafkaRefusal("transactions");
         upgrade(3);
+        transactions.checkNativeRefusal(3, needsUpgrade);
+        transactions.checkKafkaRefusal("walrus cluster upgrade");
         assertThat(new JsonObject(cluster.ask(1, "METRICS")).getInteger("feature_level"))
                 .isEqualTo(8);
 
@@ -247,6 +258,55 @@ class RollingUpgradeTest {
                                 new JsonObject(cluster.ask(3, "METRICS"))
                                                 .getInteger("feature_level")
                                         == 9);
+    }
+
+    /** The released tools see only committed entries, and stop making backups. */
+    private void useTransactions(TransactionsAfterUpgrade transactions, Path released) {
+        String topic = TransactionsAfterUpgrade.TOPIC;
+        String oldBackup = dir.resolve("old-backup").toString();
+        run(released, "backup", oldBackup);
+
+        List<String> committed = transactions.abortAndCommit();
+        awaitValues(released, topic, committed);
+        TransactionalProducer open = transactions.begin("open");
+        awaitValues(released, topic, committed);
+
+        WalrusJar.Result refused =
+                LoadedJar.run(released, "backup", oldBackup, "--addr", addresses());
+        assertThat(refused.exitCode()).isNotZero();
+        assertThat(refused.err()).contains("uses transactions");
+        run(WalrusJar.path(), "backup", oldBackup);
+        run(WalrusJar.path(), "restore", oldBackup, "--topic", topic, "--as", "restored");
+        awaitValues(released, "restored", committed);
+
+        transactions.end(open, false);
+        awaitValues(released, topic, committed);
+    }
+
+    /** Both commands must end, although the last offsets of the topic hold no entry for them. */
+    private void awaitValues(Path jar, String topic, List<String> expected) {
+        await().atMost(WAIT)
+                .untilAsserted(
+                        () -> {
+                            assertValues(tail(jar, topic), expected);
+                            assertValues(
+                                    LoadedJar.run(
+                                            jar,
+                                            "topic",
+                                            "export",
+                                            topic,
+                                            "-",
+                                            "--addr",
+                                            addresses()),
+                                    expected);
+                        });
+    }
+
+    private static void assertValues(WalrusJar.Result result, List<String> expected) {
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(result.out().lines().map(line -> new JsonObject(line).getString("text")))
+                .as(result.out())
+                .isEqualTo(expected);
     }
 
     /** This comes last, because a cluster that has used records cannot be rolled back. */
