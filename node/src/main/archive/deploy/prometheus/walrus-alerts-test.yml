@@ -264,3 +264,20 @@ tests:
           - exp_labels: {severity: warning, node: "2", files: "tokens"}
             exp_annotations:
               summary: "Node 2 cannot use its changed certificate or tokens, and would not start with them. 'walrus cluster health' says why."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_transaction_oldest_age_seconds{node="1"}', values: 45+0x90}
+      - {series: 'walrus_transaction_oldest_age_seconds{node="2"}', values: 0+60x9 0+0x80}
+      # These readers have caught up, and only markers and aborted records follow them.
+      - {series: 'walrus_cursor_lag{node="1",topic="orders",cursor="audit"}', values: 20001+0x90}
+      - {series: 'walrus_kafka_group_lag{node="1",topic="orders",group="search"}', values: 20001+0x90}
+    alert_rule_test:
+      - alertname: WalrusTransactionStuck
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "A transaction that node 2 coordinates has been unfinished for more than 5 minutes, and may hold back readers. 'walrus transaction list' shows it."
+      - {alertname: WalrusTransactionStuck, eval_time: 12m, exp_alerts: []}
+      - {alertname: WalrusCursorLagGrowing, eval_time: 80m, exp_alerts: []}
+      - {alertname: WalrusKafkaLagGrowing, eval_time: 80m, exp_alerts: []}

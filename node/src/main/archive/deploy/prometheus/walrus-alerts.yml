@@ -128,6 +128,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Kafka consumer group {{ $labels.group }} is slower than the producers of topic {{ $labels.topic }}."
+      - alert: WalrusTransactionStuck
+        expr: walrus_transaction_oldest_age_seconds > 300
+        labels: {severity: warning}
+        annotations:
+          summary: "A transaction that node {{ $labels.node }} coordinates has been unfinished for more than 5 minutes, and may hold back readers. 'walrus transaction list' shows it."
       - alert: WalrusDeadLetters
         expr: walrus_group_dead_letters > 0
         labels: {severity: warning}

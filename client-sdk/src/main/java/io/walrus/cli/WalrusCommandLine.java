@@ -33,6 +33,7 @@ import io.walrus.cli.topic.RegisterCommand;
 import io.walrus.cli.topic.StatCommand;
 import io.walrus.cli.topic.StateCommand;
 import io.walrus.cli.topic.TopicCommand;
+import io.walrus.cli.transaction.TransactionsCommand;
 import io.walrus.text.PathText;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
@@ -67,6 +68,7 @@ public final class WalrusCommandLine {
                     "topic",
                     "cursor",
                     "group",
+                    "transaction",
                     "cluster",
                     "backup",
                     "snapshot",
@@ -180,6 +182,7 @@ public final class WalrusCommandLine {
             case "topic" -> topicCommand();
             case "cursor" -> cursorCommand();
             case "group" -> groupCommand();
+            case "transaction" -> new TransactionsCommand();
             case "cluster" -> new ClusterCommand();
             case "backup" -> new CreateBackupCommand();
             case "snapshot" -> new SnapshotCommand();

@@ -63,11 +63,11 @@ public enum HealthCode {
             "Restore the topic from a backup, or remove the segment with 'walrus topic trim'"),
     GROUP_STATE_LOST(
             Severity.OUTAGE,
-            "Node {node} has lost the state of groups in {N partition}",
-            "Bring back the nodes that held it, or restart the groups with 'walrus cluster accept-loss'"),
+            "Node {node} has lost the state of groups or transactions in {N partition}",
+            "Bring back the nodes that held it, or give it up with 'walrus cluster accept-loss'"),
     GROUP_NOT_LOADED(
             Severity.OUTAGE,
-            "Node {node} cannot load the state of groups in {N partition}",
+            "Node {node} cannot load the state of groups or transactions in {N partition}",
             "Bring back the nodes that hold it, and loading resumes automatically"),
     REQUESTS_FAILING(
             Severity.OUTAGE,

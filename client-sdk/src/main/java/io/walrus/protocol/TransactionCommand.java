@@ -97,6 +97,53 @@ public interface TransactionCommand extends Command.OfTransactions {
         }
     }
 
+    /**
+     * Lists the oldest 1,000 unfinished transactions that the token may see. The JSON reply has
+     * their {@code total}, the {@code transactions}, and the {@code problems} that made it
+     * incomplete.
+     *
+     * <p>Each has its {@code number}, {@code id}, {@code producer}, {@code epoch}, {@code state},
+     * {@code coordinator}, {@code start_millis}, {@code age_millis}, {@code timeout_millis}, {@code
+     * participant_count} and first {@code participants}. A participant's {@code kind} is {@code
+     * records}, {@code cursor}, {@code group}, {@code kafka_offsets} or {@code deleted}. It has a
+     * {@code topic} and a {@code name} where they apply.
+     */
+    record ListAll() implements TransactionCommand {}
+
+    /**
+     * Like {@link ListAll}, for one number or one transactional id. An idle id is described without
+     * a number.
+     *
+     * <p>Each transaction also has the {@code readers} that cannot pass it, with their {@code kind}
+     * ({@code cursor}, {@code group} or {@code kafka_group}), {@code name}, {@code topic}, {@code
+     * offset} and {@code lag}, and the offset that each {@code stops_at}.
+     */
+    record Show(boolean isNumber, String name) implements TransactionCommand {
+        public Show {
+            if (isNumber) {
+                checkNumber(name);
+            } else {
+                TransactionalProducer.checkId(name);
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "TXSHOW " + TransactionalProducer.shown(name);
+        }
+    }
+
+    /**
+     * Aborts a transaction for an operator. The JSON reply's {@code state} is {@code aborting},
+     * {@code committing} if it is too late, or {@code empty} if no unfinished transaction has the
+     * number.
+     */
+    record Abort(long number) implements TransactionCommand {
+        public Abort {
+            checkNumber(Long.toString(number));
+        }
+    }
+
     /** Carries one encoded request to a transaction coordinator. Only nodes may send it. */
     record Call(String topic, List<Buffer> entries)
             implements TransactionCommand, Command.OnRecords {
@@ -122,6 +169,14 @@ public interface TransactionCommand extends Command.OfTransactions {
         public Unfinished {
             TopicName.check(topic);
             Range.segment(segment);
+        }
+    }
+
+    private static void checkNumber(String text) {
+        if (!text.matches("[1-9][0-9]{0,18}") || Long.parseUnsignedLong(text) < 0) {
+            throw new IllegalArgumentException(
+                    "a transaction's number must be a positive 64-bit integer, got "
+                            + Escaped.text(text));
         }
     }
 }

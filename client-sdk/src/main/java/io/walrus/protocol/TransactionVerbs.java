@@ -106,6 +106,43 @@ final class TransactionVerbs {
                     in -> new TransactionCommand.Status(in.name()),
                     (it, out) -> {});
 
+    static final VerbRow<TransactionCommand.ListAll> TXLIST =
+            new VerbRow<>(
+                    TransactionCommand.ListAll.class,
+                    Effect.NONE,
+                    Group.CHANGE,
+                    Access.TOKEN,
+                    ReplyForm.JSON,
+                    "TXLIST",
+                    in -> in.none(new TransactionCommand.ListAll()),
+                    (it, out) -> {});
+
+    static final VerbRow<TransactionCommand.Show> TXSHOW =
+            new VerbRow<>(
+                    TransactionCommand.Show.class,
+                    Effect.NONE,
+                    Group.CHANGE,
+                    Access.TOKEN,
+                    ReplyForm.JSON,
+                    "TXSHOW <by> <id>",
+                    in ->
+                            new TransactionCommand.Show(
+                                    in.either("number", "id"), TransactionalProducer.readId(in)),
+                    (it, out) ->
+                            TransactionalProducer.writeId(
+                                    it.name(), out.word(it.isNumber() ? "number" : "id")));
+
+    static final VerbRow<TransactionCommand.Abort> TXABORT =
+            new VerbRow<>(
+                    TransactionCommand.Abort.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.JSON,
+                    "TXABORT <transaction>",
+                    in -> new TransactionCommand.Abort(in.number()),
+                    (it, out) -> out.number(it.number()));
+
     static final VerbRow<TransactionCommand.Call> TXCALL =
             new VerbRow<>(
                     TransactionCommand.Call.class,

@@ -496,6 +496,9 @@ public enum Verb {
     TXACK(TransactionVerbs.TXACK),
     TXEND(TransactionVerbs.TXEND),
     TXSTATE(TransactionVerbs.TXSTATE),
+    TXLIST(TransactionVerbs.TXLIST),
+    TXSHOW(TransactionVerbs.TXSHOW),
+    TXABORT(TransactionVerbs.TXABORT),
     TXCALL(TransactionVerbs.TXCALL),
     TXMARK(TransactionVerbs.TXMARK),
     TXOPEN(TransactionVerbs.TXOPEN);

@@ -411,6 +411,9 @@ class RoundTripTest {
                 new TransactionCommand.CommitCursor(topic, "name", segment, number, producer),
                 new TransactionCommand.End(producer, flag),
                 new TransactionCommand.Status(topic),
+                new TransactionCommand.ListAll(),
+                new TransactionCommand.Show(flag, flag ? "17" : id),
+                new TransactionCommand.Abort(Math.max(1, number)),
                 new TransactionCommand.Call(topic, records),
                 new TransactionCommand.Mark(topic, number, flag),
                 new TransactionCommand.Unfinished(topic, segment));

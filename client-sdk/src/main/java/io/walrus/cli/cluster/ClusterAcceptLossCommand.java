@@ -37,7 +37,7 @@ final class ClusterAcceptLossCommand implements Runnable {
             arity = "0..1",
             paramLabel = "TOPIC",
             description =
-                    "A topic, or one of its partitions, as in orders@2. Its groups are included. Default: all topics, and Kafka's committed offsets.")
+                    "A topic, or one of its partitions, as in orders@2. Its groups are included. Default: all topics, Kafka's committed offsets and the state of transactions.")
     private @Nullable String topic;
 
     @Option(
@@ -73,7 +73,7 @@ final class ClusterAcceptLossCommand implements Runnable {
         }
         if (others > 0) {
             root.note(
-                    "This leaves out %s missing from other topics, other partitions or Kafka's committed offsets; see 'walrus cluster accept-loss --dry-run'."
+                    "This leaves out %s missing from other topics, other partitions, Kafka's committed offsets or the state of transactions; see 'walrus cluster accept-loss --dry-run'."
                             .formatted(counted(others)));
         }
         if (count > 0) {
@@ -130,6 +130,9 @@ final class ClusterAcceptLossCommand implements Runnable {
                             .formatted(segment.getString("group"), name, number);
             case "kafka_offsets" ->
                     "Kafka's committed offsets, partition %d, segment %d: the affected groups of all topics resume from their latest remaining offsets, or else follow auto.offset.reset"
+                            .formatted(partition, number);
+            case "transactions" ->
+                    "the state of transactions, partition %d, segment %d: if its coordinator needs this segment, it forgets its transactional ids and aborts their unfinished transactions; one that was committing may take effect only in part"
                             .formatted(partition, number);
             default -> "topic %s, segment %d: %s".formatted(name, number, consequence(segment));
         };

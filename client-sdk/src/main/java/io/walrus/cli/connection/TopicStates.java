@@ -30,6 +30,8 @@ public final class TopicStates {
     /** The topic in which nodes store the commits. TOPICS does not list it. */
     public static final String OFFSETS_TOPIC = "__group.0.kafka-offsets";
 
+    private static final String TRANSACTIONS_TOPIC = "__group.0.transactions";
+
     /** The key under which {@link #addUsage} puts the sizes. */
     public static final String USAGE = "usage";
 
@@ -100,10 +102,16 @@ public final class TopicStates {
         return all;
     }
 
-    /** The partitions of the topic that holds Kafka's commits, if it exists and may be seen. */
+    /** The partitions that hold Kafka's commits or transactions, if they exist and may be seen. */
     public static Map<String, JsonObject> hidden(ServerConnection connection) {
-        if (connection.ask(new Command.State(OFFSETS_TOPIC)) instanceof Reply.Json json) {
-            var partitions = new TopicPartitions(OFFSETS_TOPIC, ServerConnection.json(json));
+        var all = new LinkedHashMap<>(hidden(connection, OFFSETS_TOPIC));
+        all.putAll(hidden(connection, TRANSACTIONS_TOPIC));
+        return all;
+    }
+
+    private static Map<String, JsonObject> hidden(ServerConnection connection, String topic) {
+        if (connection.ask(new Command.State(topic)) instanceof Reply.Json json) {
+            var partitions = new TopicPartitions(topic, ServerConnection.json(json));
             return partitions.supportsRecords() ? partitions.states(connection) : Map.of();
         }
         return Map.of();
@@ -230,6 +238,11 @@ public final class TopicStates {
         }
         return new ReadableEntries(state.getLong("start_offset", 0L), segments)
                 .withCompacted(compacted(state, givenUp));
+    }
+
+    /** Whether a partition has had transactions, so that not every offset holds an entry. */
+    public static boolean hasMarkers(JsonObject state) {
+        return state.getBoolean("has_markers", false);
     }
 
     /** Returns what compaction has left of each segment that it rewrote, by segment number. */

@@ -19,7 +19,8 @@ record LastEntries(Place start, long count) {
 
     /** Finds at least the wanted number of entries, unless the partition has fewer. */
     static LastEntries find(ServerConnection connection, String name, TopicEnd end, long wanted) {
-        if (TopicStates.compactedSegments(end.state()).isEmpty()) {
+        if (TopicStates.compactedSegments(end.state()).isEmpty()
+                && !TopicStates.hasMarkers(end.state())) {
             Place start = end.back(wanted);
             return new LastEntries(start, end.entriesFrom(start));
         }

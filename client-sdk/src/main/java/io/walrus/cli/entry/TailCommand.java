@@ -5,6 +5,7 @@ import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.EntryQueue;
+import io.walrus.cli.connection.OpenTransaction;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicEnd;
@@ -121,7 +122,10 @@ public final class TailCommand implements Runnable {
                                 : LastEntries.find(
                                         connection,
                                         name,
-                                        TopicEnd.ofEach(connection, partitions).get(name),
+                                        stable(
+                                                connection,
+                                                name,
+                                                TopicEnd.ofEach(connection, partitions).get(name)),
                                         last());
                 printStream(
                         connection,
@@ -154,6 +158,14 @@ public final class TailCommand implements Runnable {
                 Long.MAX_VALUE);
     }
 
+    /** Entries after the start of an open transaction cannot be counted yet. */
+    private TopicEnd stable(ServerConnection connection, String name, TopicEnd end) {
+        Optional<OpenTransaction> open = OpenTransaction.in(connection, name, end.state());
+        open.filter(found -> !isFollowing).ifPresent(found -> root.note(found.note()));
+        return open.map(found -> new TopicEnd(found.limit(connection, end.place()), end.state()))
+                .orElse(end);
+    }
+
     private long last() {
         return count == null ? LAST : count;
     }
@@ -172,7 +184,10 @@ public final class TailCommand implements Runnable {
         long candidates = 0;
         for (Map.Entry<String, TopicEnd> each :
                 TopicEnd.ofEach(connection, partitions).entrySet()) {
-            TopicEnd end = each.getValue();
+            TopicEnd end =
+                    word != null && word.isEnd()
+                            ? each.getValue()
+                            : stable(connection, each.getKey(), each.getValue());
             Place start;
             if (word == null) {
                 LastEntries found = LastEntries.find(connection, each.getKey(), end, last());
@@ -182,7 +197,7 @@ public final class TailCommand implements Runnable {
                 start = word.isEnd() ? end.place() : word.in(connection.client(), each.getKey());
             }
             starts.put(starts.size(), start);
-            ends.put(ends.size(), end.place());
+            ends.put(ends.size(), start.compareTo(end.place()) > 0 ? start : end.place());
         }
         // Any partition may hold all of the last N entries, so N were read from each.
         long surplus = word == null ? candidates - last() : 0;

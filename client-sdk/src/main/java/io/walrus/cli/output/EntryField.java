@@ -98,6 +98,11 @@ public enum EntryField {
         return value == null ? ABSENT : value.toString();
     }
 
+    /** Returns a name that a client chose as one word that is safe to print. */
+    public static String printable(String name) {
+        return escaped(Buffer.buffer(name), " ");
+    }
+
     private static @Nullable String keyText(@Nullable Buffer key) {
         return key == null ? null : escaped(key, key.length() == 1 ? ABSENT : "");
     }

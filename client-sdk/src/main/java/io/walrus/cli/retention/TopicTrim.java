@@ -3,9 +3,11 @@ package io.walrus.cli.retention;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.OpenTransaction;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
@@ -13,6 +15,7 @@ import io.walrus.client.OffsetRange;
 import io.walrus.protocol.RecordCommand;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -42,10 +45,11 @@ final class TopicTrim {
     private boolean isTrial;
 
     /** What is removed from one partition. */
-    private record Cut(String name, long topicId, long offset, long entries) {
+    private record Cut(String name, long topicId, long offset, long entries, boolean hasMarkers) {
         String text() {
-            return "%s before offset %d of %s"
-                    .formatted(EntryWriter.counted(entries), offset, name);
+            return (hasMarkers && entries > 0 ? "at most " : "")
+                    + "%s before offset %d of %s"
+                            .formatted(EntryWriter.counted(entries), offset, name);
         }
     }
 
@@ -67,7 +71,7 @@ final class TopicTrim {
         }
         WalrusCommand root = WalrusCommand.rootOf(spec);
         ServerConnection connection = root.connect(command, server);
-        for (Cut cut : plan(connection, TopicPartitions.of(connection, name), place)) {
+        for (Cut cut : plan(root, connection, TopicPartitions.of(connection, name), place)) {
             if (isTrial) {
                 root.writeLine("would remove " + cut.text());
                 continue;
@@ -81,7 +85,10 @@ final class TopicTrim {
 
     /** Looks up every partition first, so that a failed look-up removes nothing. */
     private static List<Cut> plan(
-            ServerConnection connection, TopicPartitions partitions, PlaceParser place) {
+            WalrusCommand root,
+            ServerConnection connection,
+            TopicPartitions partitions,
+            PlaceParser place) {
         place.checkAppliesTo(partitions);
         var cuts = new ArrayList<Cut>();
         partitions
@@ -97,12 +104,20 @@ final class TopicTrim {
                                         "the offset must not be beyond the end of %s, which is %d, got %d; nothing was removed"
                                                 .formatted(name, range.end(), offset));
                             }
+                            // Otherwise, the transaction could commit without its first records.
+                            Optional<OpenTransaction> open =
+                                    OpenTransaction.in(connection, name, state);
+                            if (open.isPresent() && open.get().offset() < offset) {
+                                root.note(open.get().note());
+                                offset = open.get().offset();
+                            }
                             cuts.add(
                                     new Cut(
                                             name,
                                             TopicPartitions.idIn(state),
                                             offset,
-                                            Math.max(0, offset - range.start())));
+                                            Math.max(0, offset - range.start()),
+                                            TopicStates.hasMarkers(state)));
                         });
         return cuts;
     }

@@ -4,6 +4,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.EntryQueue;
+import io.walrus.cli.connection.OpenTransaction;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
@@ -23,6 +24,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -95,6 +97,9 @@ public final class TopicExportCommand implements Runnable {
     private boolean isGzip;
 
     private boolean hasTimes;
+
+    /** The transaction at which the export of a partition ends, by the name of the partition. */
+    private final Map<String, OpenTransaction> stops = new LinkedHashMap<>();
 
     /**
      * One partition, and the range of it that is exported.
@@ -192,6 +197,7 @@ public final class TopicExportCommand implements Runnable {
         var unmatched = new TreeMap<>(lasts);
         var ranges = new ArrayList<Range>();
         Instant now = Instant.now();
+        stops.clear();
         for (Map.Entry<String, JsonObject> state : partitions.states(connection).entrySet()) {
             String name = state.getKey();
             long topicId = TopicPartitions.idIn(state.getValue());
@@ -200,7 +206,7 @@ public final class TopicExportCommand implements Runnable {
                     last == null
                             ? start(connection, name, from)
                             : new Place(last.place().segment(), last.place().offset() + 1);
-            Place end = connection.retry(() -> connection.client().end(name));
+            Place end = stableEnd(connection, name, state.getValue());
             var range =
                     new Range(
                             name,
@@ -226,6 +232,13 @@ public final class TopicExportCommand implements Runnable {
                             .formatted(file, unmatched.firstKey(), partitions.name()));
         }
         return ranges;
+    }
+
+    private Place stableEnd(ServerConnection connection, String name, JsonObject state) {
+        Place end = connection.retry(() -> connection.client().end(name));
+        Optional<OpenTransaction> open = OpenTransaction.in(connection, name, state);
+        open.ifPresent(found -> stops.put(name, found));
+        return open.map(found -> found.limit(connection, end)).orElse(end);
     }
 
     /** A topic of that name may have been deleted and created again. */
@@ -285,6 +298,7 @@ public final class TopicExportCommand implements Runnable {
             }
             checkTombstones(connection, range);
         }
+        stops.values().forEach(open -> root().note(open.note()));
         root().note(
                         "Exported %s%s."
                                 .formatted(
@@ -298,11 +312,11 @@ public final class TopicExportCommand implements Runnable {
      * Once the segment at the end of a range is sealed, a later record may replace one in the range
      * before that was read. The export then has to include the later records.
      */
-    private static Optional<Range> extension(ServerConnection connection, Range done) {
+    private Optional<Range> extension(ServerConnection connection, Range done) {
         if (!done.tombstones().applies()) {
             return Optional.empty();
         }
-        Place end = connection.retry(() -> connection.client().end(done.name()));
+        Place end = stableEnd(connection, done.name(), connection.state(done.name()));
         Place start = done.start().compareTo(done.end()) > 0 ? done.start() : done.end();
         return end.segment() > done.end().segment()
                 ? Optional.of(new Range(done.name(), done.topicId(), start, end, done.tombstones()))

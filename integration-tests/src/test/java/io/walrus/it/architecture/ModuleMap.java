@@ -58,6 +58,7 @@ final class ModuleMap {
             cli.backup              : cli cli.command cli.connection cli.input cli.output client protocol text
             cli.cursor              : cli.command cli.connection cli.output client protocol
             cli.group               : cli.command cli.connection cli.input cli.output client protocol
+            cli.transaction         : cli cli.command cli.connection cli.output protocol text
             cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol text
             cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client protocol
             cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol text
@@ -67,7 +68,7 @@ final class ModuleMap {
             cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol text
             cli.ClassArchiveTraining : cli.connection cli.fastpath client
             cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol text
-            cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic text
+            cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction text
 
             node.tls                : text
             node.access             : protocol text
@@ -102,9 +103,9 @@ final class ModuleMap {
             node.verb               : client metadata metadata.lease node.append node.backup node.commit node.cursor node.group node.maintenance node.participant node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.transaction node.upgrade node.wait protocol
             node.wiring.data        : metadata metadata.lease node.append node.backup node.commit node.compaction node.coordinator node.cursor node.group node.maintenance node.participant node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.transaction node.verb node.wait protocol
             node.membership         : metadata metadata.lease metadata.raft node.segment node.upgrade node.verb node.wiring.data protocol
-            node.observe            : client metadata metadata.raft node.commit node.compaction node.coordinator node.group node.peer node.plane node.read node.retention node.segment node.storage node.task node.wiring.data protocol text wal
+            node.observe            : client metadata metadata.raft node.commit node.compaction node.coordinator node.group node.participant node.peer node.plane node.read node.retention node.segment node.storage node.task node.transaction node.wiring.data protocol text wal
             node.doctor             : node.observe node.storage text wal
-            node.console            : metadata node.access node.observe node.plane node.segment node.storage node.task protocol
+            node.console            : metadata node.access node.observe node.participant node.plane node.segment node.storage node.task protocol
             node.protocol           : client metadata node.access node.append node.membership node.observe node.peer node.plane node.segment node.storage node.task node.verb protocol
             node.spi                : metadata metadata.lease metadata.raft node.access node.observe node.protocol node.storage node.task node.wiring.data
             node.kafka.api          : metadata metadata.lease metadata.raft node.plane node.spi node.storage node.task node.transaction node.wiring.data protocol
@@ -115,7 +116,7 @@ final class ModuleMap {
             node.security           : node node.access node.observe node.tls text
             node.kafka              : metadata metadata.lease node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.kafka.transaction node.observe node.protocol node.spi node.storage node.task node.wiring.data text
             node.command            : cli metadata metadata.codec metadata.raft node node.access node.demo node.directory node.doctor node.logging node.observe node.options node.storage node.task protocol text wal wal.tool
-            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.compaction node.console node.directory node.group node.maintenance node.membership node.observe node.options node.peer node.plane node.protocol node.replica node.retention node.routing node.security node.segment node.spi node.storage node.task node.upgrade node.verb node.wiring.data protocol text wal
+            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.compaction node.console node.directory node.group node.maintenance node.membership node.observe node.options node.peer node.plane node.protocol node.replica node.retention node.routing node.security node.segment node.spi node.storage node.task node.transaction node.upgrade node.verb node.wiring.data protocol text wal
             node.LocalCluster       : node.wiring
             node.NodeMeters         : node.observe node.wiring
             node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.observe node.protocol node.storage node.task node.wiring wal

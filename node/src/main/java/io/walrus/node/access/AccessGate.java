@@ -103,6 +103,11 @@ public final class AccessGate {
                 grants -> !grants.patterns().getOrDefault(Right.READ, List.of()).isEmpty());
     }
 
+    /** Whether the connection may read or administer all topics. */
+    public boolean maySeeAll() {
+        return isGranted(Grants::maySeeAll);
+    }
+
     /** Whether the connection has the admin right on all topics. */
     public boolean mayAdministerAll() {
         return isGranted(Grants::mayMoveNodes);

@@ -158,16 +158,20 @@ public final class AccessRules {
     }
 
     private static List<String> patternsOf(String name, JsonNode list, Right right) {
+        boolean isForIds = right == Right.TRANSACTIONS;
         require(
                 list.isMissingNode() || list.isArray(),
-                "an array of topics for '%s' of %s".formatted(right.word(), name),
+                "an array of %s for '%s' of %s"
+                        .formatted(isForIds ? "ids" : "topics", right.word(), name),
                 list.getNodeType().name().toLowerCase(Locale.ROOT));
         var patterns = new ArrayList<String>();
         for (JsonNode pattern : list) {
             String text = pattern.asText("");
             require(
-                    text.matches("[A-Za-z0-9._-]*\\*?") && !text.isEmpty(),
-                    "a topic name or a prefix followed by * for " + name,
+                    text.matches(isForIds ? "[^*]*\\*?" : "[A-Za-z0-9._-]*\\*?") && !text.isEmpty(),
+                    (isForIds ? "a transactional id" : "a topic name")
+                            + " or a prefix followed by * for "
+                            + name,
                     "'" + text + "'");
             patterns.add(text);
         }

@@ -19,6 +19,16 @@ public record NewToken(String token, String entry) {
     /** Makes one with those rights, each a topic or the beginning of one and {@code *}. */
     public static NewToken of(
             String name, List<String> read, List<String> write, List<String> admin) {
+        return of(name, read, write, admin, List.of());
+    }
+
+    /** Likewise, with the patterns of the transactional ids that it may use. */
+    public static NewToken of(
+            String name,
+            List<String> read,
+            List<String> write,
+            List<String> admin,
+            List<String> transactions) {
         var random = new byte[RANDOM_BYTES];
         new SecureRandom().nextBytes(random);
         String token = "wt-" + Base64.getUrlEncoder().withoutPadding().encodeToString(random);
@@ -28,6 +38,7 @@ public record NewToken(String token, String entry) {
         add(entry, Right.READ, read);
         add(entry, Right.WRITE, write);
         add(entry, Right.ADMIN, admin);
+        add(entry, Right.TRANSACTIONS, transactions);
         AccessRules.parse("{\"tokens\": [" + entry + "]}");
         return new NewToken(token, entry.toString());
     }

@@ -1,6 +1,6 @@
 package io.walrus.node.access;
 
-/** What a token may do to a topic. */
+/** What a token may do to a topic or a transactional id. */
 public enum Right {
     /** Reads entries, takes them under a cursor, moves cursors. */
     READ,

@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
         name = "token",
         description = {
             "Create a client token and print its entry for the nodes' tokens file.",
-            "PATTERN is a topic name, or a prefix followed by *. The admin right on * also allows"
+            "PATTERN is a name, or a prefix followed by *. The admin right on * also allows"
                     + " cluster administration, such as draining and removing nodes.",
             "It also prints a SCRAM entry, with which Kafka clients log in as NAME. Their password"
                     + " is the token, unless you give --password-file."
@@ -57,6 +57,13 @@ final class TokenCommand implements Callable<Integer> {
     private List<String> admin = List.of();
 
     @Option(
+            names = "--transactions",
+            paramLabel = "PATTERN",
+            split = ",",
+            description = "Transactional ids that the token may use, which fences their holders.")
+    private List<String> transactions = List.of();
+
+    @Option(
             names = "--password-file",
             paramLabel = "FILE",
             description = "Let Kafka clients log in as NAME with the password in this file.")
@@ -93,7 +100,7 @@ final class TokenCommand implements Callable<Integer> {
 
     private void createToken() {
         require(hasRights(), "specify at least one right with --read, --write or --admin PATTERN");
-        NewToken made = NewToken.of(name, read, write, admin);
+        NewToken made = NewToken.of(name, read, write, admin, transactions);
         String scram =
                 passwordFile != null || ScramUser.isValidName(name)
                         ? scramEntryOf(made.token())
@@ -121,7 +128,7 @@ final class TokenCommand implements Callable<Integer> {
     }
 
     private boolean hasRights() {
-        return !(read.isEmpty() && write.isEmpty() && admin.isEmpty());
+        return !(read.isEmpty() && write.isEmpty() && admin.isEmpty() && transactions.isEmpty());
     }
 
     private String scramEntryOf(String token) {

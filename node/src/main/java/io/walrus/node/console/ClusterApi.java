@@ -11,10 +11,13 @@ import io.walrus.node.observe.ClusterQuery;
 import io.walrus.node.observe.HttpReports;
 import io.walrus.node.observe.Listing;
 import io.walrus.node.observe.TopicPages;
+import io.walrus.node.observe.TransactionPages;
+import io.walrus.node.participant.PartitionStatus;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Failures;
+import io.walrus.protocol.TransactionCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +46,9 @@ import org.jspecify.annotations.Nullable;
  *       its {@code summary}.
  *   <li>{@code kafka-group} (with {@code group}): A list of the Kafka group's partitions, its
  *       {@code members} and its {@code summary}.
+ *   <li>{@code transactions}: A list of the unfinished transactions, oldest first.
+ *   <li>{@code transaction} (with {@code number}): The reply to {@link TransactionCommand.Show},
+ *       with its keys in camel case.
  *   <li>{@code entries} (with {@code topic}, {@code partition}, {@code search}, and a start): The
  *       {@code entries}, newest first, and the examined offsets from {@code from} up to but
  *       excluding {@code to}.
@@ -66,7 +72,7 @@ final class ClusterApi {
 
     private static final String PATHS =
             "overview, nodes, topics, topic, partitions, segments, cursors, groups, group, kafka-groups,"
-                    + " kafka-group, entries and search";
+                    + " kafka-group, transactions, transaction, entries and search";
 
     /** Ends a request with an HTTP status and a message for the user. */
     private static final class RequestRefused extends RuntimeException {
@@ -153,6 +159,8 @@ final class ClusterApi {
                         reports.kafkaGroupPages(query).groups(topicIfGiven(), listing());
                 case "kafka-group" ->
                         reports.kafkaGroupPages(query).group(required("group"), listing());
+                case "transactions" -> new TransactionPages(query).page(listing());
+                case "transaction" -> transaction();
                 case "entries" -> entries();
                 case "search" -> searchAll();
                 default ->
@@ -178,6 +186,15 @@ final class ClusterApi {
                                             404,
                                             "topic %s has no such group; 'walrus group list %s' lists its groups"
                                                     .formatted(topic.name(), topic.name())));
+        }
+
+        private CompletionStage<ObjectNode> transaction() {
+            try {
+                return new TransactionPages(query)
+                        .show(new TransactionCommand.Show(true, required("number")));
+            } catch (IllegalArgumentException malformed) {
+                throw new RequestRefused(400, String.valueOf(malformed.getMessage()));
+            }
         }
 
         private CompletionStage<ObjectNode> searchAll() {
@@ -227,7 +244,7 @@ final class ClusterApi {
             return from(partition)
                     .thenCompose(
                             from ->
-                                    TopicPages.endOf(query, partition)
+                                    TopicPages.statusOf(query, partition)
                                             .thenCompose(
                                                     end ->
                                                             scan(
@@ -242,9 +259,14 @@ final class ClusterApi {
                 Optional<Long> from,
                 long before,
                 long since,
-                Optional<Long> knownEnd) {
+                Optional<PartitionStatus> knownEnd) {
             long start = partition.startOffset();
-            long end = Math.max(start, knownEnd.orElse(partition.sealedEndOffset()));
+            long end = Math.max(start, TopicPages.stableEndOf(partition, knownEnd));
+            boolean hasMarkers = partition.transactions().isPresent();
+            Long blocker =
+                    knownEnd.flatMap(status -> status.open().stream().findFirst())
+                            .map(PartitionStatus.Open::transaction)
+                            .orElse(null);
             long origin = Math.max(start, Math.min(end, from.orElse(before)));
             long limit = from.isPresent() ? end : Math.min(origin, Math.max(start, since));
             if (knownEnd.isEmpty()) {
@@ -257,6 +279,8 @@ final class ClusterApi {
                                     page.put("topicId", partition.id())
                                             .put("start", start)
                                             .put("end", end)
+                                            .put("hasMarkers", hasMarkers)
+                                            .put("heldBackBy", blocker)
                                             .put("holes", ClientTopics.holesIn(partition))
                                             .put("complete", knownEnd.isPresent()));
         }

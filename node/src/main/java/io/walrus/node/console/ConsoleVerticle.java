@@ -28,9 +28,6 @@ public final class ConsoleVerticle extends VerticleBase {
 
     private static final int HEADER_BYTES_MAX = 8 << 10;
 
-    /** How long a page waits for other nodes before it is sent without their part. */
-    private static final long QUERY_MILLIS = 3_000;
-
     private final ConsoleOptions options;
     private final ServerSSLOptions tls;
     private final HttpReports reports;
@@ -67,7 +64,7 @@ public final class ConsoleVerticle extends VerticleBase {
     public Future<?> start() {
         var live = new LiveFeed(vertx, reports);
         var browse = new Browse(source);
-        ClusterQuery.Factory queries = reports.queries(source, QUERY_MILLIS);
+        ClusterQuery.Factory queries = reports.queries(source, ClusterQuery.WAIT_MILLIS);
         var requests =
                 new HttpRequests(
                         vertx,

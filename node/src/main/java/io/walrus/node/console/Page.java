@@ -33,6 +33,7 @@ final class Page {
         "lists.js",
         "topics.js",
         "groups.js",
+        "transactions.js",
         "entries.js",
         "payload.js",
         "icon.svg",
@@ -43,7 +44,8 @@ final class Page {
 
     /** The addresses of the console's views, which router.js tells apart. */
     private static final Pattern VIEWS =
-            Pattern.compile("/(topics(/[^/]+)?|groups?|kafka-groups?|cursors|segments)?");
+            Pattern.compile(
+                    "/(topics(/[^/]+)?|groups?|kafka-groups?|cursors|transactions?|segments)?");
 
     /** One file and its media type. */
     record Part(String type, Buffer bytes) {}

@@ -8,6 +8,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClusterQuery;
 import io.walrus.node.observe.TopicPages;
+import io.walrus.node.participant.PartitionStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
@@ -99,7 +100,7 @@ final class TopicSearch {
             open.put(firstUnopened++, AT_END);
         }
         List<TopicMetadata> some = open.keySet().stream().map(partitions::get).toList();
-        return query.each(some, partition -> TopicPages.endOf(query, partition))
+        return query.each(some, partition -> TopicPages.statusOf(query, partition))
                 .thenCompose(ends -> scan(some, ends))
                 .thenCompose(
                         found -> {
@@ -115,12 +116,13 @@ final class TopicSearch {
     }
 
     /** Without its leader, a partition's sealed entries can still be read from other replicas. */
-    private CompletionStage<List<Found>> scan(List<TopicMetadata> some, List<Optional<Long>> ends) {
-        if (ends.contains(Optional.<Long>empty())) {
+    private CompletionStage<List<Found>> scan(
+            List<TopicMetadata> some, List<Optional<PartitionStatus>> ends) {
+        if (ends.contains(Optional.<PartitionStatus>empty())) {
             query.extend();
         }
         for (int i = 0; i < some.size(); i++) {
-            long end = ends.get(i).orElse(some.get(i).sealedEndOffset());
+            long end = TopicPages.stableEndOf(some.get(i), ends.get(i));
             open.merge(some.get(i).partition(), end, Math::min);
         }
         open.entrySet().removeIf(at -> at.getValue() <= partitions.get(at.getKey()).startOffset());

@@ -2,6 +2,7 @@ package io.walrus.node.console;
 
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.TopicKind;
 import io.walrus.node.access.AccessGate;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.access.Right;
@@ -60,6 +61,11 @@ final class Viewer implements ClusterQuery.Scope {
         return gate.may(Right.READ, topic) || seesAll();
     }
 
+    @Override
+    public boolean owns(String transactionalId) {
+        return gate.mayUseTransactionalId(transactionalId);
+    }
+
     /** Returns why the entries of a topic may not be shown. */
     Optional<String> entriesRefusal(String topic) {
         if (!isLoopback && !rules.get().wantsToken()) {
@@ -68,6 +74,9 @@ final class Viewer implements ClusterQuery.Scope {
                             + " listen on a loopback address. To read them here, create a token with"
                             + " 'walrus token', start the nodes with --tokens, and sign in."
                             + " Otherwise, use 'walrus tail'");
+        }
+        if (TopicKind.of(topic) == TopicKind.TRANSACTIONS && !gate.mayAdministerAll()) {
+            return Optional.of(TopicKind.TRANSACTIONS.whyReserved());
         }
         // A browser adds a password that it has stored to the requests of any site.
         if (!isLoopback && isFromAnotherSite) {

@@ -5,6 +5,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.storage.StoredMetadata;
 import java.util.ArrayList;
@@ -62,7 +63,11 @@ public final class RecoverySummary {
         lines.add(
                 "It keeps %s, %s and %s."
                         .formatted(
-                                count(last.topics().size() - groups, "topic"),
+                                count(
+                                        last.topics().values().stream()
+                                                .filter(topic -> !topic.isInternal())
+                                                .count(),
+                                        "topic"),
                                 count(cursors, "named cursor"),
                                 count(groups, "group")));
     }
@@ -118,6 +123,9 @@ public final class RecoverySummary {
     }
 
     private String nameOf(String topic) {
+        if (TopicKind.of(topic) == TopicKind.TRANSACTIONS) {
+            return "the state of transactions in " + topic;
+        }
         return GroupTopic.of(topic)
                 .filter(group -> topicNames.containsKey(group.topicId()))
                 .map(group -> "group " + group.group() + " of " + topicNames.get(group.topicId()))

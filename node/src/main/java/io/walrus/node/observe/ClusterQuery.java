@@ -2,6 +2,7 @@ package io.walrus.node.observe;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.vertx.core.Future;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.TopicMetadata;
@@ -12,6 +13,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.transaction.Transactions;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
 import java.util.Map;
@@ -38,9 +40,11 @@ import java.util.function.Function;
  */
 public final class ClusterQuery {
 
-    /** This node's way to the cluster. Both methods fail while the node is not serving. */
+    /** This node's way to the cluster. Its methods fail while the node is not serving. */
     public interface Source {
         Future<DataPlane> plane();
+
+        Future<Transactions> transactions();
 
         /** Asks another member for the figures that only it knows. */
         Future<NodeLoad> loadOf(NodeMetadata node);
@@ -53,6 +57,11 @@ public final class ClusterQuery {
 
         /** Whether a topic's name, counts and readers may be shown. */
         boolean sees(String topic);
+
+        /** Whether the transactions of an id may be shown, whichever topics they change. */
+        default boolean owns(String transactionalId) {
+            return false;
+        }
     }
 
     /** Creates queries that share a limit on the requests in flight. */
@@ -64,7 +73,7 @@ public final class ClusterQuery {
         /** Each node has its own limit, so that one that hangs does not starve the others. */
         private final Map<Integer, ConcurrencyLimit> limits = new ConcurrentHashMap<>();
 
-        Factory(Source source, NodeStatus status, long waitMillis) {
+        public Factory(Source source, NodeStatus status, long waitMillis) {
             this.status = status;
             this.source = source;
             this.waitMillis = waitMillis;
@@ -81,6 +90,9 @@ public final class ClusterQuery {
             return query;
         }
     }
+
+    /** How long a query normally waits for other nodes. */
+    public static final long WAIT_MILLIS = 3_000;
 
     private static final int IN_FLIGHT_PER_NODE_MAX = 64;
     private static final int PROBLEMS_MAX = 5;
@@ -110,6 +122,14 @@ public final class ClusterQuery {
 
     boolean seesAll() {
         return seesAll;
+    }
+
+    ClusterMetadata view() {
+        return factory.status.view();
+    }
+
+    boolean owns(String transactionalId) {
+        return seesAll || scope.owns(transactionalId);
     }
 
     /** Returns whether the page may mention a topic. */
@@ -193,14 +213,28 @@ public final class ClusterQuery {
             TopicMetadata other,
             String what,
             Function<DataPlane, Future<T>> call) {
-        return call(led, call)
-                .thenApply(Optional::of)
+        return orProblem(call(led, call), led.name(), other.name(), what);
+    }
+
+    /** Likewise, about the transactions of a partition, which this node may not know of yet. */
+    <T> CompletionStage<Optional<T>> fetchTransactions(
+            String led, String what, Function<Transactions, Future<T>> call) {
+        int leader = view().topic(led).map(known -> known.lastSegment().leaderNode()).orElse(0);
+        return orProblem(
+                send(leader, isWanted -> factory.source.transactions().compose(call)),
+                led,
+                led,
+                what);
+    }
+
+    private <T> CompletionStage<Optional<T>> orProblem(
+            CompletionStage<T> reply, String led, String other, String what) {
+        return reply.thenApply(Optional::of)
                 .exceptionally(
                         failure -> {
                             Outages outages = Outages.of(factory.status);
                             Optional<String> outage =
-                                    outages.atLeader(led.name())
-                                            .or(() -> outages.atLeader(other.name()));
+                                    outages.atLeader(led).or(() -> outages.atLeader(other));
                             problem("Cannot fetch %s: %s.".formatted(what, cause(outage, failure)));
                             return Optional.empty();
                         });
@@ -282,5 +316,11 @@ public final class ClusterQuery {
         return CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))
                 .thenApplyAsync(
                         done -> steps.stream().map(CompletableFuture::join).toList(), worker);
+    }
+
+    /** Like {@link #each}, and joins the lists that the steps return. */
+    <T, R> CompletionStage<List<R>> fromEach(
+            List<T> items, Function<T, CompletionStage<List<R>>> step) {
+        return each(items, step).thenApply(lists -> lists.stream().flatMap(List::stream).toList());
     }
 }

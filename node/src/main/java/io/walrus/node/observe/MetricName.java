@@ -169,6 +169,16 @@ enum MetricName {
             Type.GAUGE,
             "seconds",
             "Age of a group's oldest unfinished entry that is not delayed"),
+    TRANSACTIONS_UNFINISHED(
+            "transactions.unfinished",
+            Type.GAUGE,
+            "",
+            "Transactions that this node coordinates and that are open, committing or aborting"),
+    TRANSACTION_OLDEST_AGE(
+            "transaction.oldest.age",
+            Type.GAUGE,
+            "seconds",
+            "Age of the oldest unfinished transaction that this node coordinates; 0 if there is none"),
     KAFKA_GROUP_LAG(
             "kafka.group.lag",
             Type.GAUGE,

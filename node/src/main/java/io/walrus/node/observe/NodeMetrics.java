@@ -123,6 +123,7 @@ public final class NodeMetrics implements StorageObserver {
         registerLog();
         registerCompression();
         registerCompaction();
+        registerTransactions();
         registerCluster();
         registerReplicas();
         registerRebalancing();
@@ -184,6 +185,17 @@ public final class NodeMetrics implements StorageObserver {
         count(MetricName.COMPACTION_FAILURES, node -> node.compaction().failedPasses());
         count(MetricName.COMPACTION_REMOVED, node -> node.compaction().removedRecords());
         count(MetricName.COMPACTION_READ, node -> node.compaction().readBytes());
+    }
+
+    private void registerTransactions() {
+        gauge(MetricName.TRANSACTIONS_UNFINISHED, node -> node.transactions().size());
+        gauge(
+                MetricName.TRANSACTION_OLDEST_AGE,
+                node ->
+                        node.transactions().stream()
+                                .mapToDouble(one -> one.ageMillis() / 1_000.0)
+                                .max()
+                                .orElse(0));
     }
 
     private static long savedBytes(NodeStatus node) {

@@ -145,6 +145,7 @@ public final class NodeReports {
             part.count().ifPresent(count -> sealed.put(Integer.toString(part.number()), count));
         }
         addCompacted(state, topic);
+        topic.transactions().ifPresent(used -> state.put("has_markers", true));
         ObjectNode leaders = state.putObject("segment_leaders");
         topic.segmentLeaders().forEach((number, node) -> leaders.put(number.toString(), node));
         ObjectNode states = state.putObject("segment_states");

@@ -15,6 +15,7 @@ import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Stalls;
+import io.walrus.node.transaction.TransactionReport;
 import io.walrus.text.TimeSpan;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -91,6 +92,11 @@ public interface NodeStatus {
     /** What this node has compacted since it started. */
     default CleanerReport compaction() {
         return new CleanerReport(0, 0, 0, 0);
+    }
+
+    /** The unfinished transactions that this node coordinates. */
+    default List<TransactionReport> transactions() {
+        return List.of();
     }
 
     /** The disk usage of each member, as of its last report to this node. */

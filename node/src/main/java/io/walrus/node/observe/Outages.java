@@ -48,7 +48,11 @@ record Outages(ClusterMetadata view, Set<Integer> live, boolean hasMetadataLeade
                 "segment %d%s"
                         .formatted(
                                 segment.number(),
-                                partition.isInternal() ? " of the group's state" : "");
+                                switch (partition.kind()) {
+                                    case USER -> "";
+                                    case GROUP_STATE, KAFKA_OFFSETS -> " of the group's state";
+                                    case TRANSACTIONS -> " of the state of transactions";
+                                });
         if (segment.isMissing(view)) {
             return name + " is missing";
         }

@@ -7,6 +7,8 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.participant.PartitionStatus;
+import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.storage.Usage;
 import io.walrus.protocol.ReadableEntries;
@@ -209,7 +211,7 @@ public final class TopicPages {
         return placeOf(cursor)
                 .thenCompose(
                         place ->
-                                place.map(known -> offsetOf(partition, known))
+                                place.map(known -> offsetOf(query, partition, known))
                                         .orElse(CompletableFuture.completedStage(Optional.empty())))
                 .thenCombine(
                         entriesOf(partition),
@@ -235,8 +237,8 @@ public final class TopicPages {
     }
 
     /** A cursor before the oldest entry continues there. */
-    private CompletionStage<Optional<Long>> offsetOf(
-            TopicMetadata partition, CursorPosition place) {
+    static CompletionStage<Optional<Long>> offsetOf(
+            ClusterQuery query, TopicMetadata partition, CursorPosition place) {
         if (place.compareTo(partition.beginning()) <= 0) {
             return CompletableFuture.completedStage(Optional.of(partition.startOffset()));
         }
@@ -254,10 +256,36 @@ public final class TopicPages {
         return readable.computeIfAbsent(partition.name(), name -> entriesOf(query, partition));
     }
 
-    /** Asks a partition's leader for the topic offset of the next entry. */
-    public static CompletionStage<Optional<Long>> endOf(
+    /** Asks a partition's leader for its offsets and its open transactions. */
+    public static CompletionStage<Optional<PartitionStatus>> statusOf(
             ClusterQuery query, TopicMetadata partition) {
-        return entriesOf(query, partition).thenApply(entries -> entries.map(ReadableEntries::end));
+        StoredTopic stored = StoredTopic.of(partition);
+        String what = "the end of " + ClientTopics.nameOf(partition);
+        if (partition.transactions().isPresent()) {
+            return query.fetchTransactions(partition.name(), what, it -> it.status(stored));
+        }
+        // The leader may run a release without transactions.
+        return query.fetch(partition, what, plane -> plane.offsets(stored))
+                .thenApply(
+                        offsets ->
+                                offsets.map(
+                                        it ->
+                                                new PartitionStatus(
+                                                        it.start(),
+                                                        it.end(),
+                                                        it.end(),
+                                                        List.of())));
+    }
+
+    /** Returns the offset at which readers stop. Without a status, only sealed segments count. */
+    public static long stableEndOf(TopicMetadata partition, Optional<PartitionStatus> status) {
+        if (status.isPresent()) {
+            return status.get().stable();
+        }
+        return partition.transactions().stream()
+                .flatMap(checkpoint -> checkpoint.open().stream())
+                .flatMapToLong(open -> TopicOffsets.offsetOf(partition, open.first()).stream())
+                .reduce(partition.sealedEndOffset(), Math::min);
     }
 
     static CompletionStage<Optional<ReadableEntries>> entriesOf(

@@ -62,7 +62,7 @@ public record UpgradeStatus(
                     new Level(
                             FeatureLevel.RECOVERY,
                             "0.3.0",
-                            "compression, compaction, accepting losses, restoring single topics, and Kafka group configs"));
+                            "compression, compaction, transactions, accepting losses, restoring single topics, and Kafka group configs"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
         var supported = new TreeMap<Integer, Integer>();

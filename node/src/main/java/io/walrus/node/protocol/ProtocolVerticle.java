@@ -9,6 +9,7 @@ import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.access.AccessGate;
 import io.walrus.node.access.AccessRules;
 import io.walrus.node.membership.MembershipChanges;
+import io.walrus.node.observe.ClusterQuery;
 import io.walrus.node.observe.ConnectionCounts;
 import io.walrus.node.observe.NodeReports;
 import io.walrus.node.plane.DataPlane;
@@ -141,6 +142,7 @@ public final class ProtocolVerticle extends VerticleBase {
             DataPlane plane,
             NativeVerbs verbs,
             NodeReports reports,
+            ClusterQuery.Factory queries,
             MembershipChanges membership,
             Supplier<AccessRules> access,
             Predicate<String> peerTokens,

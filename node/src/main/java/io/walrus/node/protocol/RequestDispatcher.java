@@ -191,8 +191,14 @@ final class RequestDispatcher {
     }
 
     /** Reading does no harm, and helps to find out what happened. PAUSE stores nothing. */
-    private static boolean isReserved(Command.OnTopic command) {
+    private boolean isReserved(Command.OnTopic command) {
         TopicKind kind = TopicKind.of(command.topic());
+        // This state is an exception, because anonymous transactional ids are secrets.
+        if (kind == TopicKind.TRANSACTIONS
+                && command.verb().access() == Verb.Access.READ
+                && !gate.mayAdministerAll()) {
+            return true;
+        }
         return kind.isInternal()
                 && command.verb().effect() != Verb.Effect.NONE
                 && command.verb() != Verb.PAUSE
@@ -266,6 +272,11 @@ final class RequestDispatcher {
                 Predicate<String> visible = gate.visible();
                 report(() -> reports.topics(visible), answer);
             }
+            case TXLIST, TXSHOW ->
+                    TransactionListing.answer(command, services.queries(), gate, context)
+                            .onComplete(
+                                    answer::accept,
+                                    failure -> answer.accept(cannotReport(failure)));
             case HELLO -> answer.accept(hello());
             case DRAIN ->
                     services.membership().drain().onComplete(done -> answer.accept(done.result()));

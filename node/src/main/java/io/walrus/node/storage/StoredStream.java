@@ -46,11 +46,17 @@ public record StoredStream(StoredTopic topic, Optional<StoredSegment> segment, b
     }
 
     /**
-     * The payload that a user appended; in a cursor log, the position as text. Other bytes are
+     * The payload that a user appended, or a marker or a cursor's position as text. Other bytes are
      * returned unchanged.
      */
     public ByteBuffer payloadIn(ByteBuffer stored) {
         ByteBuffer bytes = stored.slice();
+        if (segment.isPresent() && EntryHeader.isOn(bytes) && EntryHeader.isMarker(bytes)) {
+            return StandardCharsets.US_ASCII.encode(
+                    (EntryHeader.commits(bytes) ? "commit" : "abort")
+                            + " marker of transaction "
+                            + EntryHeader.transactionOf(0, bytes));
+        }
         if (segment.isPresent()) {
             return EntryHeader.isOn(bytes)
                     ? bytes.position(

@@ -83,7 +83,8 @@ public final class Transactions implements Participants.Coordinators {
         return Math.floorMod(id.hashCode(), COORDINATORS);
     }
 
-    private static int coordinatorOf(long number) {
+    /** Returns the coordinator of the transaction with a number. */
+    public static int coordinatorOf(long number) {
         return Math.floorMod(number, COORDINATORS);
     }
 

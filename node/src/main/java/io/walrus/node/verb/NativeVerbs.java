@@ -89,6 +89,12 @@ public final class NativeVerbs {
                             .completeWith(
                                     ReplyCodecs.VERBATIM,
                                     handlers.transactions().end((TransactionCommand.End) command));
+            case TXABORT ->
+                    Answer.of(answer)
+                            .completeWith(
+                                    ReplyCodecs.VERBATIM,
+                                    handlers.transactions()
+                                            .abort((TransactionCommand.Abort) command));
             case WATCH -> answer.accept(handlers.watches().receive((WatchCommand) command));
             case MISSING, GIVEUP -> losses.answer((LossCommand) command, answer);
             default -> {

@@ -18,6 +18,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 
@@ -86,6 +87,13 @@ public final class TransactionHandlers {
                                                         new Participant.Cursor(
                                                                 commit.name(), offset))))
                 .compose(cursor -> transactions.join(commit.producer(), List.of(cursor)));
+    }
+
+    Future<Reply> abort(TransactionCommand.Abort abort) {
+        return transactions
+                .abort(abort.number())
+                .map(state -> JsonObject.of("state", state.name().toLowerCase(Locale.ROOT)))
+                .map(json -> new Reply.Json(json.encode()));
     }
 
     Future<PartitionStatus> status(TopicMetadata topic) {

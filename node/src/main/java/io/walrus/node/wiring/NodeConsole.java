@@ -26,6 +26,7 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.StorageObserver;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.transaction.Transactions;
 import io.walrus.node.wiring.data.DataPlaneWiring;
 import io.walrus.text.HostPort;
 import java.util.List;
@@ -81,6 +82,11 @@ public final class NodeConsole {
 
     public NodeStatus status() {
         return status;
+    }
+
+    /** For the verbs that report on the whole cluster, which work without a console too. */
+    ClusterQuery.Factory queries() {
+        return new ClusterQuery.Factory(source, status, ClusterQuery.WAIT_MILLIS);
     }
 
     public ReaderLags lags() {
@@ -191,6 +197,11 @@ public final class NodeConsole {
         @Override
         public Future<DataPlane> plane() {
             return serving(wiring.dataPlane()).map(DataPlaneWiring::dataPlane);
+        }
+
+        @Override
+        public Future<Transactions> transactions() {
+            return serving(wiring.dataPlane()).map(DataPlaneWiring::transactions);
         }
 
         @Override

@@ -490,6 +490,7 @@ public final class NodeWiring {
                                 metadata::status,
                                 console.openCounts(),
                                 console.status()),
+                        console.queries(),
                         membership,
                         security::rules,
                         peerToken()::equals,

@@ -34,6 +34,7 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
+import io.walrus.node.transaction.TransactionReport;
 import io.walrus.node.wiring.data.DataPlaneWiring;
 import io.walrus.text.HostPort;
 import io.walrus.wal.RecoveryReport;
@@ -235,6 +236,13 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
         return wiring.dataPlane()
                 .map(plane -> plane.cleaner().report())
                 .orElseGet(NodeStatus.super::compaction);
+    }
+
+    @Override
+    public List<TransactionReport> transactions() {
+        return wiring.dataPlane()
+                .map(plane -> plane.transactions().coordinatedHere())
+                .orElse(List.of());
     }
 
     @Override

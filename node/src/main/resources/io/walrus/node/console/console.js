@@ -7,6 +7,7 @@ import {overview, startStatus} from './overview.js';
 import {params, startRouter} from './router.js';
 import {signIn} from './session.js';
 import {cursorList, topicList, topicPage} from './topics.js';
+import {transactionList, transactionPage} from './transactions.js';
 
 const titled = (title, list) => ({title, create: () => {
   const view = list();
@@ -21,6 +22,7 @@ function route() {
   const [, first, name] = location.pathname.split('/');
   const topic = params().get('topic') ?? '';
   const group = params().get('group') ?? '';
+  const number = params().get('number') ?? '';
   switch (first) {
     case 'topics': return {section: '/topics', ...(name ? {title: decoded(name), create: () => topicPage(decoded(name))} : titled('Topics', topicList))};
     case 'groups': return {section: '/groups', ...titled('Groups', groupList)};
@@ -28,6 +30,8 @@ function route() {
     case 'kafka-groups': return {section: '/kafka-groups', ...titled('Kafka groups', kafkaGroupList)};
     case 'kafka-group': return {section: '/kafka-groups', title: group, create: () => kafkaGroupPage(group)};
     case 'cursors': return {section: '/cursors', ...titled('Cursors', cursorList)};
+    case 'transactions': return {section: '/transactions', ...titled('Transactions', transactionList)};
+    case 'transaction': return {section: '/transactions', title: `Transaction ${number}`, create: () => transactionPage(number)};
     case 'segments': return {section: '/segments', ...titled('Segments', segmentList)};
     default: return viewer.seesAll ? {section: '/', title: 'Overview', create: () => overview} : {section: '/topics', ...titled('Topics', topicList)};
   }

@@ -3,6 +3,7 @@ import {REFRESH_MILLIS, step} from './lists.js';
 import {byId, count, dayAndClock, el, empty, entryCount, failure, fill, plural, problems} from './look.js';
 import {entryRow} from './payload.js';
 import {api, go, here, params, Poller} from './router.js';
+import {transactionLink} from './transactions.js';
 
 const TAIL_MILLIS = 1000;
 const TAIL_ROWS_MAX = 500;
@@ -161,6 +162,7 @@ export class EntryBrowser {
     if (this.isTailing) return empty('Waiting for entries…');
     if (page.problemCount > 0) return empty('No entries could be fetched.');
     if (this.isAcross && (page.scanned > 0 || page.next || params().has('next'))) return empty(page.next ? 'Nothing was found so far, but there is more to search.' : 'No entry matches.');
+    if (page.hasMarkers && page.scanned === 0) return empty('There are no committed entries in this range.');
     if (this.isAcross || page.start === page.end) return empty('There are no entries. Append one:', `walrus put ${this.topic} 'hello'`);
     return empty(page.scanned > 0 ? 'No entry in this range matches.' : page.from === page.end ? 'There are no entries at or after that point.' : 'There are no entries before that point.');
   }
@@ -182,10 +184,12 @@ export class EntryBrowser {
   describe(page) {
     const isSearch = params().has('search');
     const all = page.end - page.start - page.holes;
+    const counted = `${page.hasMarkers && all > 0 ? 'at most ' : ''}${entryCount(all)}`;
     const range = page.from === page.to ? '' : offsets(page.from, page.to);
-    const searched = `Found ${plural(page.entries.length, 'match', 'matches')} in ${page.scanned === all ? `all ${entryCount(all)}` : `${count(page.scanned)} of ${entryCount(all)}`}`;
+    const searched = `Found ${plural(page.entries.length, 'match', 'matches')} in ${page.scanned === all ? `all ${entryCount(all)}` : `${count(page.scanned)} of ${counted}`}`;
     fill(byId('range'), this.isTailing ? `Following new entries${isSearch ? ' that match' : ''}.`
-      : !range ? entryCount(all) : isSearch ? `${searched} (${range}).` : `Showing ${range} of ${entryCount(all)}.`);
+      : !range ? counted : isSearch ? `${searched} (${range}).` : `Showing ${range} of ${counted}.`,
+      Boolean(page.heldBackBy) && el('div', {}, 'An ', transactionLink(page.heldBackBy, 'open transaction'), ` holds back the entries from offset ${count(page.end)}.`));
     const newer = page.to < page.end && here({...NEWEST, from: page.to});
     const older = page.from > page.start && here({...NEWEST, before: page.from});
     for (const id of ['entries-pager', 'entries-pager-below']) {

@@ -3,6 +3,7 @@ package io.walrus.node.observe;
 import io.vertx.core.Future;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.plane.DataPlane;
+import io.walrus.node.transaction.Transactions;
 
 /** Creates the queries of console pages for tests in other packages. */
 public final class Queries {
@@ -16,6 +17,11 @@ public final class Queries {
                     @Override
                     public Future<DataPlane> plane() {
                         return Future.succeededFuture(plane);
+                    }
+
+                    @Override
+                    public Future<Transactions> transactions() {
+                        throw new UnsupportedOperationException();
                     }
 
                     @Override

@@ -1,0 +1,49 @@
+package io.walrus.cli.connection;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.client.Place;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TransactionCommand;
+import java.util.Optional;
+
+/**
+ * The oldest open transaction of a partition, before which readers stop.
+ *
+ * @param offset the topic offset of its first record, which is the last stable offset
+ */
+public record OpenTransaction(String partition, long number, long offset) {
+    /** Asks the leader, unless the partition's STATE shows that it has had no transactions. */
+    public static Optional<OpenTransaction> in(
+            ServerConnection connection, String partition, JsonObject state) {
+        if (!TopicStates.hasMarkers(state)) {
+            return Optional.empty();
+        }
+        var request = new TransactionCommand.Status(partition);
+        Reply reply = connection.retry(() -> connection.client().send(request));
+        if (reply instanceof Reply.Err err) {
+            throw ServerConnection.refused(err);
+        }
+        JsonObject status = ServerConnection.json((Reply.Json) reply);
+        return status.getJsonArray("open").stream()
+                .map(JsonObject.class::cast)
+                .findFirst()
+                .map(
+                        open ->
+                                new OpenTransaction(
+                                        partition,
+                                        open.getLong("transaction"),
+                                        status.getLong("stable")));
+    }
+
+    /** Returns the earlier of an end and the transaction's first record. */
+    public Place limit(ServerConnection connection, Place end) {
+        Place first = connection.retry(() -> connection.client().locate(partition, offset));
+        return first.compareTo(end) < 0 ? first : end;
+    }
+
+    /** Explains why a command has stopped early. */
+    public String note() {
+        return "this leaves out %s from offset %d, where an open transaction begins; see 'walrus transaction show %d'"
+                .formatted(partition, offset, number);
+    }
+}

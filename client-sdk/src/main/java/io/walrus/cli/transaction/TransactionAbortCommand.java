@@ -1,0 +1,101 @@
+package io.walrus.cli.transaction;
+
+import static io.walrus.cli.transaction.TransactionReplies.ask;
+import static io.walrus.cli.transaction.TransactionReplies.idOf;
+import static io.walrus.cli.transaction.TransactionReplies.requireComplete;
+import static io.walrus.cli.transaction.TransactionReplies.rows;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.Confirmation;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.output.FormatOption;
+import io.walrus.cli.output.OutputFormat;
+import io.walrus.protocol.TransactionCommand;
+import java.util.Comparator;
+import java.util.Optional;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus transaction abort TRANSACTION}. */
+@CommandLine.Command(
+        name = "abort",
+        description = "Abort an open transaction, so that the readers behind it continue.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "Its changes are discarded, and its producer's commit fails. A Flink job loses the records of a transaction that belongs to a completed checkpoint."
+        })
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
+final class TransactionAbortCommand implements Runnable {
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private FormatOption output;
+    @Mixin private TransactionName name;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
+    private boolean isConfirmed;
+
+    @Override
+    public void run() {
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        TransactionCommand.Show request = name.request(spec.commandLine());
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        JsonObject found = latestIn(ask(connection, request));
+        long number = found.getLong("number");
+        String subject = "transaction %d of %s".formatted(number, idOf(found));
+        if (found.getString("state").equals("open")) {
+            confirm(root, subject);
+        }
+        // The number protects a later transaction that the producer has begun meanwhile.
+        JsonObject reply = ask(connection, new TransactionCommand.Abort(number));
+        if (output.format() == OutputFormat.JSON) {
+            root.writeLine(reply.put("number", number).encode());
+        }
+        switch (reply.getString("state")) {
+            case "aborting" -> root.note("Aborted " + subject + ".");
+            case "committing" ->
+                    throw new CliFailure(
+                            ExitCode.REFUSED,
+                            subject
+                                    + " is committed and cannot be aborted. It finishes when all its topics can be written; see 'walrus cluster health'");
+            default ->
+                    throw new CliFailure(
+                            ExitCode.REFUSED,
+                            subject + " has already ended, and may have been committed or aborted");
+        }
+    }
+
+    /** Only the latest transaction of an id can be open. */
+    private JsonObject latestIn(JsonObject report) {
+        Optional<JsonObject> latest =
+                rows(report, "transactions").stream()
+                        .filter(one -> one.containsKey("number"))
+                        .max(Comparator.comparingLong(one -> one.getLong("number")));
+        if (latest.isEmpty()) {
+            requireComplete(report);
+        }
+        return latest.orElseThrow(name::notFound);
+    }
+
+    private void confirm(WalrusCommand root, String subject) {
+        if (isConfirmed) {
+            return;
+        }
+        if (!root.streams().inIsTerminal()) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "nothing was changed; add --yes to abort " + subject);
+        }
+        if (!Confirmation.isGiven(
+                root.streams(),
+                "This discards all changes of " + subject + " and cannot be undone.")) {
+            throw new CliFailure(ExitCode.REFUSED, "nothing was aborted");
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package io.walrus.cli.transaction;
+
+import static io.walrus.cli.transaction.TransactionReplies.ask;
+import static io.walrus.cli.transaction.TransactionReplies.changesOf;
+import static io.walrus.cli.transaction.TransactionReplies.duration;
+import static io.walrus.cli.transaction.TransactionReplies.idOf;
+import static io.walrus.cli.transaction.TransactionReplies.requireComplete;
+import static io.walrus.cli.transaction.TransactionReplies.rows;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.output.FormatOption;
+import io.walrus.cli.output.OutputFormat;
+import io.walrus.cli.output.TextTable;
+import io.walrus.protocol.TransactionCommand;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus transaction list}. */
+@CommandLine.Command(
+        name = "list",
+        description = "List the unfinished transactions, oldest first.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "If a coordinator does not answer, the transactions of the others are listed, and the exit code is 1."
+        })
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
+final class TransactionListCommand implements Runnable {
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private FormatOption output;
+
+    @Override
+    public void run() {
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        JsonObject report =
+                ask(root.connect(spec.commandLine(), server), new TransactionCommand.ListAll());
+        List<JsonObject> all = rows(report, "transactions");
+        if (output.format() == OutputFormat.JSON) {
+            root.writeLine(report.encode());
+        } else if (!all.isEmpty()) {
+            root.writeLine(table(all));
+        }
+        if (report.getInteger("total") > all.size()) {
+            root.note(
+                    "These are the oldest of %,d transactions."
+                            .formatted(report.getInteger("total")));
+        }
+        requireComplete(report);
+        if (all.isEmpty()) {
+            root.note("There are no unfinished transactions.");
+        }
+    }
+
+    private static String table(List<JsonObject> all) {
+        TextTable table =
+                new TextTable()
+                        .words("NUMBER")
+                        .words("ID")
+                        .words("STATE")
+                        .numbers("AGE")
+                        .numbers("TIMEOUT")
+                        .words("CHANGES");
+        for (JsonObject one : all) {
+            table.row(
+                    one.getLong("number"),
+                    idOf(one),
+                    one.getString("state"),
+                    duration(one.getLong("age_millis")),
+                    duration(one.getLong("timeout_millis")),
+                    String.join(", ", changesOf(one)));
+        }
+        return table.text();
+    }
+}

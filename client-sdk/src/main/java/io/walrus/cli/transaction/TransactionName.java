@@ -1,0 +1,41 @@
+package io.walrus.cli.transaction;
+
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.EntryField;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.protocol.TransactionCommand;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The argument that selects a transaction. */
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
+final class TransactionName {
+    @Parameters(
+            paramLabel = "TRANSACTION",
+            description =
+                    "A transaction's number or transactional id, as 'walrus transaction list' shows it.")
+    private String text;
+
+    @Option(names = "--id", description = "Treat TRANSACTION as an id even if it has only digits.")
+    private boolean isId;
+
+    TransactionCommand.Show request(CommandLine command) {
+        try {
+            return new TransactionCommand.Show(isNumber(), EntryField.parseKey(text).toString());
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandLine.ParameterException(command, invalid.getMessage());
+        }
+    }
+
+    private boolean isNumber() {
+        return !isId && text.matches("[0-9]+");
+    }
+
+    CliFailure notFound() {
+        return new CliFailure(
+                ExitCode.REFUSED,
+                "found no unfinished transaction with the %s %s; it may have ended. See 'walrus transaction list'"
+                        .formatted(isNumber() ? "number" : "id", text));
+    }
+}

@@ -1,0 +1,111 @@
+package io.walrus.cli.transaction;
+
+import static io.walrus.cli.transaction.TransactionReplies.ask;
+import static io.walrus.cli.transaction.TransactionReplies.changesOf;
+import static io.walrus.cli.transaction.TransactionReplies.duration;
+import static io.walrus.cli.transaction.TransactionReplies.idOf;
+import static io.walrus.cli.transaction.TransactionReplies.requireComplete;
+import static io.walrus.cli.transaction.TransactionReplies.rows;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.output.EntryField;
+import io.walrus.cli.output.FormatOption;
+import io.walrus.cli.output.OutputFormat;
+import io.walrus.cli.output.TextTable;
+import io.walrus.protocol.TransactionCommand;
+import java.time.Instant;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code walrus transaction show TRANSACTION}. */
+@CommandLine.Command(
+        name = "show",
+        description = "Show what a transaction changes, and which readers it holds back.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "A reader cannot pass the offset under STOPS AT until the transaction ends. A Kafka group stops there only if it uses read_committed."
+        })
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
+final class TransactionShowCommand implements Runnable {
+    @Spec private CommandSpec spec;
+    @Mixin private ServerOptions server;
+    @Mixin private FormatOption output;
+    @Mixin private TransactionName name;
+
+    @Override
+    public void run() {
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        TransactionCommand.Show request = name.request(spec.commandLine());
+        JsonObject report = ask(root.connect(spec.commandLine(), server), request);
+        List<String> found =
+                rows(report, "transactions").stream()
+                        .map(TransactionShowCommand::describe)
+                        .toList();
+        if (output.format() == OutputFormat.JSON) {
+            root.writeLine(report.encode());
+        } else if (!found.isEmpty()) {
+            root.writeLine(String.join("\n\n", found));
+        }
+        requireComplete(report);
+        if (found.isEmpty()) {
+            throw name.notFound();
+        }
+    }
+
+    private static String describe(JsonObject one) {
+        String state = one.getString("state");
+        if (!one.containsKey("number")) {
+            return "%s has no unfinished transaction.%s"
+                    .formatted(
+                            idOf(one),
+                            state.equals("empty") ? "" : " Its last one was " + state + ".");
+        }
+        TextTable facts =
+                new TextTable()
+                        .words("transaction")
+                        .words(one.getLong("number").toString())
+                        .row("id", idOf(one))
+                        .row("state", state)
+                        .row("began", Instant.ofEpochMilli(one.getLong("start_millis")))
+                        .row("age", duration(one.getLong("age_millis")))
+                        .row("timeout", duration(one.getLong("timeout_millis")))
+                        .row(
+                                "producer",
+                                one.getLong("producer") + ", epoch " + one.getInteger("epoch"))
+                        .row("coordinator node", one.getInteger("coordinator"));
+        changesOf(one).forEach(change -> facts.row("changes", change));
+        return facts.text() + "\n\n" + readersOf(one);
+    }
+
+    private static String readersOf(JsonObject transaction) {
+        List<JsonObject> readers = rows(transaction, "readers");
+        if (readers.isEmpty()) {
+            return "No cursor or group was found before its records.";
+        }
+        TextTable table =
+                new TextTable()
+                        .words("HOLDS BACK")
+                        .words("KIND")
+                        .words("TOPIC")
+                        .numbers("OFFSET")
+                        .numbers("STOPS AT")
+                        .numbers("LAG");
+        for (JsonObject one : readers) {
+            table.row(
+                    EntryField.printable(one.getString("name")),
+                    one.getString("kind"),
+                    one.getString("topic"),
+                    one.getLong("offset"),
+                    one.getLong("stops_at"),
+                    one.getLong("lag"));
+        }
+        int omitted = transaction.getInteger("reader_count") - readers.size();
+        return table.text() + (omitted > 0 ? "\nand %,d more".formatted(omitted) : "");
+    }
+}
