@@ -11,7 +11,8 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicKind;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Receipt;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
@@ -29,6 +30,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -186,25 +188,133 @@ final class ScriptedTransactionBackupsTest {
     }
 
     @Test
-    void runThatNeverGetsAPauseAddsNoSnapshot() {
+    void commitThatIsStuckFailsTheRunAndLetsOthersCommit() {
         run(
                 script -> {
                     Clients clients = script.clients;
-                    new ScriptedProducer(script, "id").append(TOPIC, "x");
+                    clients.insist(new Command.Replicas(TOPIC, 1));
+                    script.append(List.of("plain"));
+                    clients.insist(new Command.Roll(TOPIC));
+                    var stuck = new ScriptedProducer(script, "id");
+                    stuck.append(TOPIC, "a");
+                    Machine only = script.replicas().get(0);
+                    Machine other = script.cluster.machine(only.id % 3 + 1);
+                    Promise<Void> reached = Promise.promise();
+                    Promise<Void> gate = Promise.promise();
                     Future<Result> backup =
                             start(
                                     clients,
                                     command ->
-                                            command instanceof BackupCommand.Pause pause
-                                                            && pause.millis() > 0
-                                                    ? Future.succeededFuture(
-                                                            new Reply.Err(
-                                                                    ErrorCode.NO_LEADER, "stuck"))
-                                                    : clients.connect().send(command));
-                    assertThat(clients.await(backup).messages())
-                            .contains("could not be paused in 8 attempts (stuck)");
+                                            command.verb() == Verb.PAUSE && reached.tryComplete()
+                                                    ? gate.future()
+                                                            .compose(
+                                                                    open ->
+                                                                            clients.connect(other)
+                                                                                    .send(command))
+                                                    : clients.connect(other).send(command));
+                    clients.await(reached.future());
+                    only.kill();
+                    time.runFor(5_000);
+                    stuck.commit();
+                    // This id has the same coordinator.
+                    var producer = new ScriptedProducer(script, "ig");
+                    gate.complete();
+
+                    while (!backup.isComplete()) {
+                        producer.append(OTHER, "b");
+
+                        producer.commit();
+
+                        time.runFor(500);
+                    }
+                    assertThat(backup.result().messages())
+                            .contains("could not be paused in 8 attempts");
                     assertThat(dir.resolve("snapshots")).doesNotExist();
                 });
+    }
+
+    @Test
+    void onlyCommittedAcknowledgementsSurviveARestore() {
+        run(
+                script -> {
+                    Clients clients = script.clients;
+                    script.append(List.of("done", "pending"));
+                    clients.insist(new GroupCommand.Set(TOPIC, "workers", 1, 0, 0, "dead"));
+                    var producer = new ScriptedProducer(script, "id");
+                    var backup = new SteppedBackup(clients);
+                    backup.runTo(Verb.PAUSE);
+                    workOnOneEntry(clients, producer);
+                    producer.commit();
+                    workOnOneEntry(clients, producer);
+                    assertThat(backup.finish()).isEqualTo(DONE);
+
+                    assertThat(restore(clients, dir, 1, COPIES)).isEqualTo(DONE);
+                    producer.commit();
+                    assertRedeliversPending(clients, "copy", "other-copy");
+                    inNewCluster(script, others -> assertRedeliversPending(others, TOPIC, OTHER));
+                });
+    }
+
+    private static void workOnOneEntry(Clients clients, ScriptedProducer producer) {
+        Buffer entry = take(clients, TOPIC, 1).get(0);
+        producer.append(OTHER, Receipt.payloadOf(entry).toString());
+        clients.insist(
+                new GroupCommand.AcknowledgeInTransaction(
+                        TOPIC, "workers", producer.epoch(), List.of(Receipt.of(entry))));
+    }
+
+    private void assertRedeliversPending(Clients clients, String jobs, String results) {
+        assertThat(values(clients, results)).containsExactly("done");
+        assertThat(take(clients, jobs, 2)).isEmpty();
+        time.runFor(12_000);
+        assertThat(take(clients, jobs, 2))
+                .map(entry -> Receipt.payloadOf(entry).toString())
+                .containsExactly("pending");
+    }
+
+    private static List<Buffer> take(Clients clients, String topic, int count) {
+        Reply reply =
+                clients.insist(new GroupCommand.Take(topic, "workers", count, 1 << 20, 3_000, 0));
+        return reply instanceof Reply.Entries taken ? taken.entries() : List.of();
+    }
+
+    @Test
+    void onlyCommittedKafkaOffsetsSurviveARestore() {
+        run(
+                script -> {
+                    ScriptedKafkaProducer producer = kafkaProducer(script, script.cluster);
+                    assertThat(
+                                    List.of(
+                                            producer.init(),
+                                            producer.produce("a", 12),
+                                            producer.commitOffset(7, 5),
+                                            producer.end(true, 5),
+                                            producer.produce("x", 12),
+                                            producer.commitOffset(8, 5)))
+                            .containsOnly(Errors.NONE);
+                    assertThat(new SteppedBackup(script.clients).finish()).isEqualTo(DONE);
+
+                    inNewCluster(
+                            script,
+                            others -> {
+                                ScriptedKafkaProducer next = kafkaProducer(script, others.cluster);
+                                assertThat(next.init()).isEqualTo(Errors.NONE);
+                                assertThat(next.stableOffset())
+                                        .isEqualTo(Errors.UNSTABLE_OFFSET_COMMIT);
+                                time.runFor(12_000);
+                                assertThat(next.stableOffset()).isEqualTo(7L);
+                                assertThat(values(others, TOPIC)).containsExactly("a");
+                            });
+                });
+    }
+
+    /** Returns once the coordinator of its group is ready. */
+    private ScriptedKafkaProducer kafkaProducer(Script script, Cluster cluster) {
+        var producer = new ScriptedKafkaProducer(script, new KafkaPorts(cluster), 1);
+        time.runFor(500);
+        producer.groupCoordinator();
+        time.runFor(500);
+        return producer;
     }
 
     @ParameterizedTest
