@@ -5,6 +5,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.backup.BackupManifest.Part;
 import io.walrus.cli.backup.BackupManifest.Segment;
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
@@ -311,7 +312,7 @@ final class BackupRun {
         for (JsonObject one : calls.partitions()) {
             String name = one.getString("name");
             if (one.getBoolean("internal") == internal
-                    && !Partition.of(name).topic().equals(CommitPause.TRANSACTIONS_TOPIC)) {
+                    && !Partition.of(name).topic().equals(TopicStates.TRANSACTIONS_TOPIC)) {
                 names.put(one.getLong("id"), name);
             }
         }

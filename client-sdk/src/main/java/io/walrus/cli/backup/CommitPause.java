@@ -1,5 +1,6 @@
 package io.walrus.cli.backup;
 
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.BackupCommand;
@@ -16,9 +17,6 @@ import java.util.concurrent.TimeUnit;
  * proof is that the coordinators return the same mark before and after the capture.
  */
 final class CommitPause {
-    /** The internal topic of the coordinators, which is not backed up. */
-    static final String TRANSACTIONS_TOPIC = "__group.0.transactions";
-
     /** The first pause ends after this long, even if the run hangs or is killed. */
     private static final int PAUSE_MILLIS_MIN = 2_000;
 
@@ -71,7 +69,7 @@ final class CommitPause {
     }
 
     private static BackupCommand.Pause request(int millis) {
-        return new BackupCommand.Pause(Partition.of(TRANSACTIONS_TOPIC).name(), millis);
+        return new BackupCommand.Pause(Partition.of(TopicStates.TRANSACTIONS_TOPIC).name(), millis);
     }
 
     private static CliFailure gaveUp(Reply paused) {

@@ -30,7 +30,8 @@ public final class TopicStates {
     /** The topic in which nodes store the commits. TOPICS does not list it. */
     public static final String OFFSETS_TOPIC = "__group.0.kafka-offsets";
 
-    private static final String TRANSACTIONS_TOPIC = "__group.0.transactions";
+    /** The internal topic of the transaction coordinators. */
+    public static final String TRANSACTIONS_TOPIC = "__group.0.transactions";
 
     /** The key under which {@link #addUsage} puts the sizes. */
     public static final String USAGE = "usage";

@@ -12,6 +12,7 @@ import io.walrus.node.read.EntryCollector;
 import io.walrus.node.read.EntryForm;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PlacedRead;
@@ -360,12 +361,16 @@ final class ScriptedPlacesTest {
                     script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     script.clients.insist(new Command.Factor(replicas));
                     script.clients.insist(new Command.Register(TOPIC));
-                    script.compact(
-                            Map.of(
-                                    "min.cleanable.dirty.ratio",
-                                    "0",
-                                    "delete.retention.ms",
-                                    "1000"));
+                    script.clients.insist(
+                            new ConfigCommand(
+                                    TOPIC,
+                                    Map.of(
+                                            "cleanup.policy",
+                                            "compact",
+                                            "min.cleanable.dirty.ratio",
+                                            "0",
+                                            "delete.retention.ms",
+                                            "1000")));
                     time.runFor(500);
                     script.pauseCleaners(TOPIC, 600_000);
                     steps.accept(script);

@@ -109,6 +109,11 @@ class ScriptedTransactionsTest {
                     assertThat(script.clients.insist(position)).isEqualTo(new Reply.Place(1, 0));
                     producer.commit();
                     assertThat(script.clients.insist(position)).isEqualTo(new Reply.Place(1, 1));
+
+                    // The next coordinator must not repeat the move.
+                    script.clients.insist(new Command.Seek(TOPIC, "reader", 1, 1, 1, 0));
+                    restart(script);
+                    assertThat(script.clients.insist(position)).isEqualTo(new Reply.Place(1, 0));
                 });
     }
 

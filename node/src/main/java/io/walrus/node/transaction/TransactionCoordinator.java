@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -200,28 +201,32 @@ final class TransactionCoordinator implements Coordinator {
                 new InTransaction.Marker(
                         transaction.number(), transaction.state == State.COMMITTING);
         List<Participant> participants = List.copyOf(transaction.participants.values());
+        BooleanSupplier isOver = log.ended().toCompletableFuture()::isDone;
         afterUnlock.add(
                 () ->
                         Future.fromCompletionStage(decision)
-                                .compose(
-                                        stored ->
-                                                markers.send(
-                                                        marker,
-                                                        participants,
-                                                        log.ended().toCompletableFuture()::isDone))
-                                .onSuccess(
-                                        sent -> {
-                                            forget(marker.transaction());
-                                            wake.run();
-                                            done.complete();
-                                        }));
+                                .compose(stored -> markers.send(marker, participants, isOver))
+                                .compose(sent -> forget(marker.transaction(), participants))
+                                .onSuccess(done::complete));
     }
 
-    private synchronized void forget(long number) {
+    /**
+     * Unlike a marker, a repeated move of a cursor could undo a SEEK, so that is stored at once.
+     */
+    private Future<Void> forget(long number, List<Participant> participants) {
         var finished = new Finished(number);
-        finishing.remove(number);
-        state.apply(finished);
-        unwritten.add(finished);
+        CompletionStage<Void> stored = CompletableFuture.completedStage(null);
+        synchronized (this) {
+            finishing.remove(number);
+            state.apply(finished);
+            unwritten.add(finished);
+            if (participants.stream().anyMatch(one -> one.cursor() != null)) {
+                stored = log.add(takeUnwritten());
+            }
+        }
+        log.flush();
+        wake.run();
+        return Future.fromCompletionStage(stored);
     }
 
     private void flush() {

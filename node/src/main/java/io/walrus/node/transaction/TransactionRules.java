@@ -50,8 +50,7 @@ final class TransactionRules {
         this.clockMillis = clockMillis;
         this.clockNanos = clockNanos;
         for (Unfinished loaded : state.unfinished()) {
-            long ageMillis = Math.max(0, clockMillis.getAsLong() - loaded.begun.startMillis());
-            loaded.startNanos = clockNanos.getAsLong() - TimeUnit.MILLISECONDS.toNanos(ageMillis);
+            loaded.resume(clockMillis.getAsLong(), clockNanos.getAsLong());
         }
     }
 

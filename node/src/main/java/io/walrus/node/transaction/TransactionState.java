@@ -27,7 +27,7 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
 
     /** A transaction that is open, or whose markers are not all stored. */
     static final class Unfinished {
-        final Begun begun;
+        Begun begun;
 
         /** By {@link Participant#key}. */
         final Map<Participant, Participant> participants = new LinkedHashMap<>();
@@ -47,6 +47,13 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
 
         String id() {
             return begun.producer().id();
+        }
+
+        /** A start in the future is corrected, or each term would restart the timeout. */
+        void resume(long nowMillis, long nowNanos) {
+            long startMillis = Math.min(nowMillis, begun.startMillis());
+            begun = new Begun(number(), begun.producer(), startMillis, begun.timeoutMillis());
+            startNanos = nowNanos - TimeUnit.MILLISECONDS.toNanos(nowMillis - startMillis);
         }
 
         long ageMillis(long nowNanos) {

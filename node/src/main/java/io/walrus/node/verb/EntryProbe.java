@@ -128,7 +128,10 @@ public final class EntryProbe {
                 && (segment.state() == SegmentState.SEALED
                         ? !topic.isStable(segment.number())
                         : segment.leaderNode() == self.nodeId())) {
-            return byReading(topic, new CursorPosition(wait.segment(), wait.offset()));
+            // Another node must not be kept waiting for a third one that holds the segment.
+            return check.isForwarded() && segment.state() == SegmentState.SEALED
+                    ? done(unknown("segment %d has been sealed".formatted(segment.number())))
+                    : byReading(topic, new CursorPosition(wait.segment(), wait.offset()));
         }
         return segment.state() == SegmentState.SEALED
                 ? done(Reply.ok())

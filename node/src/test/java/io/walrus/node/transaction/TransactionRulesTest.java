@@ -91,6 +91,18 @@ class TransactionRulesTest {
     }
 
     @Test
+    void transactionFromTheFutureAgesAcrossTerms() {
+        long number = join(init("id"));
+
+        for (long millis : List.of(100L, 300L)) {
+            assertThat(new TransactionRules(1, state, () -> millis, () -> 0).takeChanges())
+                    .isEmpty();
+        }
+
+        assertThat(state.find(number).orElseThrow().ageMillis(0)).isEqualTo(200);
+    }
+
+    @Test
     void numberOfTransactionsIsLimited() {
         IntStream.range(0, TransactionRules.UNFINISHED_MAX).forEach(i -> join(init("id-" + i)));
         TransactionalProducer late = init("late");
