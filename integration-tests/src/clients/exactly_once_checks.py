@@ -185,6 +185,7 @@ class ExactlyOnce:
     def txn_etl(self, product, name):
         """franz-go's test copies records through a chain of groups, and compares the result itself."""
         suite = suites.FranzGo()
+        suite.program = install.franz_go_tests_for_crashes(suite.sources)
         log = BUILD / "logs" / name / "TestTxnEtl.log"
         with ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as running:
             bootstrap, nodes = start_cluster(product, name, running)

@@ -79,6 +79,19 @@ def go_tests(name: str, module: str, package: str, *flags: str) -> tuple[Path, P
     return directory / "tests", Path((directory / "sources").read_text().strip())
 
 
+def franz_go_tests_for_crashes(sources: Path) -> Path:
+    """Compiles a copy of franz-go's tests in which TestTxnEtl ignores ErrGroupSession.
+
+    The client reports that error when it loses its coordinator, also with Kafka, and then rejoins by itself.
+    """
+    others = ("slices.DeleteFunc(&, func(e FetchError) bool "
+              "{ _, rejoins := e.Err.(*ErrGroupSession); return rejoins })")
+    return install("franz-go-for-crashes", [
+        ["cp", "-R", sources.parents[1], "module"], ["chmod", "-R", "u+w", "module"],
+        ["sed", "-i.orig", f"s/fetches.Errors()/{others}/", "module/pkg/kgo/txn_test.go"],
+        ["go", "-C", "module", "test", "-vet=off", "-c", "-o", "../tests", "./pkg/kgo"]]) / "tests"
+
+
 def toxiproxy() -> Path:
     require("go", "toxiproxy")
     package = f"github.com/Shopify/toxiproxy/v2/cmd/server@{VERSIONS['suites']['toxiproxy']}"
