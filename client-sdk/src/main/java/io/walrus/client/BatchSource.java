@@ -62,6 +62,16 @@ final class BatchSource {
                 });
     }
 
+    /** Returns the place of the next entry, or the place where the read has stopped. */
+    Future<Place> firstEntryFrom(Place place) {
+        return client.readRecords(topic, place, 1)
+                .map(
+                        batch ->
+                                batch.entries().isEmpty()
+                                        ? batch.next()
+                                        : batch.entries().get(0).place());
+    }
+
     /** A server without records reports the append times only in a request of their own. */
     private Future<FoundEntries> withTimes(FoundEntries found) {
         EntryBatch batch = found.batch();

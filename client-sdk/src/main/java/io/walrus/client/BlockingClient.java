@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.TopicRecord;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -67,6 +69,48 @@ public final class BlockingClient {
     /** Appends records. See {@link WalrusClient#appendRecords}. */
     public List<RecordPlace> appendRecords(String topic, List<TopicRecord> records) {
         return await(() -> client.appendRecords(topic, records));
+    }
+
+    /**
+     * Runs a {@linkplain #transaction(TransactionOptions, Consumer) transaction} with the default
+     * options.
+     */
+    public void transaction(Consumer<Transaction> changes) {
+        transaction(new TransactionOptions(), changes);
+    }
+
+    /**
+     * Makes changes on the calling thread, and commits them unless that throws. The commit waits
+     * for the futures of the changes, so ignore them. See {@link
+     * WalrusClient#transaction(TransactionOptions, java.util.function.Function)}.
+     */
+    public void transaction(TransactionOptions options, Consumer<Transaction> changes) {
+        Promise<Transaction> begun = Promise.promise();
+        Promise<Void> made = Promise.promise();
+        Promise<Void> ended = Promise.promise();
+        try {
+            changes.accept(
+                    await(
+                            () -> {
+                                client.transaction(
+                                                options,
+                                                transaction -> {
+                                                    begun.tryComplete(transaction);
+                                                    return made.future();
+                                                })
+                                        .onFailure(begun::tryFail)
+                                        .onComplete(ended);
+                                return begun.future();
+                            }));
+        } catch (Throwable thrown) {
+            made.fail(thrown);
+            if (begun.future().succeeded() && !Thread.currentThread().isInterrupted()) {
+                await(() -> ended.future().otherwiseEmpty());
+            }
+            throw thrown;
+        }
+        made.complete();
+        await(ended::future);
     }
 
     /** Reads entries with their keys and headers. See {@link WalrusClient#readRecords}. */

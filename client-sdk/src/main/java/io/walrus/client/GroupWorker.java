@@ -57,6 +57,10 @@ public final class GroupWorker {
     private final TopicGroup group;
     private final GroupWorkerOptions options;
     private final Function<TakenEntry, Future<?>> handler;
+
+    /** False if the handler acknowledges its entry in a transaction. */
+    private final boolean acknowledges;
+
     private final UndeployHook undeployHook;
     private final Promise<Void> closed = Promise.promise();
 
@@ -81,7 +85,9 @@ public final class GroupWorker {
             Vertx vertx,
             TopicGroup group,
             GroupWorkerOptions options,
-            Function<TakenEntry, Future<?>> handler) {
+            Function<TakenEntry, Future<?>> handler,
+            boolean acknowledges) {
+        this.acknowledges = acknowledges;
         this.context = Contexts.ofCaller(vertx);
         this.eventLoop = Contexts.eventLoopOf(context);
         this.group = group;
@@ -177,9 +183,7 @@ public final class GroupWorker {
         long startNanos = System.nanoTime();
         Future<?> done;
         try {
-            done =
-                    Objects.requireNonNull(
-                            handler.apply(entry), "the handler returned null instead of a future");
+            done = checked(handler.apply(entry));
         } catch (Throwable thrown) {
             done = Future.failedFuture(thrown);
         }
@@ -190,6 +194,11 @@ public final class GroupWorker {
                     Outcome outcome = outcomeOf(failure);
                     if (outcome == Outcome.FAILED) {
                         report(own, "failed to handle " + entry, failure);
+                    } else if (failure instanceof NotStarted notStarted) {
+                        report(
+                                own,
+                                "could not start a transaction for " + entry,
+                                notStarted.reason);
                     }
                     group.recordOutcome(outcome, System.nanoTime() - startNanos);
                     if (span != null) {
@@ -198,7 +207,15 @@ public final class GroupWorker {
                 });
     }
 
+    static Future<?> checked(Future<?> result) {
+        return Objects.requireNonNull(result, "the handler returned null instead of a future");
+    }
+
     private void settle(TakenEntry entry, @Nullable Throwable failure) {
+        if (failure == null && !acknowledges) {
+            releaseAfter(Future.succeededFuture(), List.of(entry));
+            return;
+        }
         Future<Void> settled =
                 RetryPolicy.GROUP.retry(
                         eventLoop,
@@ -263,6 +280,17 @@ public final class GroupWorker {
             Contexts.post(where, () -> current.handle(failure));
         } else {
             PullLoop.LOGGER.log(Level.WARNING, "The worker of " + group + " " + what, failure);
+        }
+    }
+
+    /** A failure before the handler has run. It is reported, but the delivery does not count. */
+    static final class NotStarted extends RuntimeException {
+        private static final long serialVersionUID = 1;
+        private final Throwable reason;
+
+        NotStarted(Throwable reason) {
+            super(GiveBack.UNHANDLED, null, false, false);
+            this.reason = reason;
         }
     }
 

@@ -211,6 +211,19 @@ final class OptionsFormat<O> {
                             TableViewOptions::setBytesMax,
                             OptionsFormat::whole);
 
+    static final OptionsFormat<TransactionOptions> TRANSACTION =
+            new OptionsFormat<TransactionOptions>("transaction")
+                    .with(
+                            "timeoutMillis",
+                            TransactionOptions::getTimeoutMillis,
+                            TransactionOptions::setTimeoutMillis,
+                            OptionsFormat::integer)
+                    .with(
+                            "transactionalId",
+                            TransactionOptions::getTransactionalId,
+                            TransactionOptions::setTransactionalId,
+                            OptionsFormat::text);
+
     static final OptionsFormat<TopicGroupOptions> GROUP =
             new OptionsFormat<TopicGroupOptions>("group")
                     .with(

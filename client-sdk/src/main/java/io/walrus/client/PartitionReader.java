@@ -25,6 +25,11 @@ final class PartitionReader {
     private final Supplier<@Nullable Handler<Long>> missedHandler;
     private final @Nullable ReaderCursor cursor;
 
+    /**
+     * Whether the reader has been at the end. From then on, it reads only when an entry arrives.
+     */
+    private boolean isWaiting;
+
     /** Null until the start has been resolved. */
     private @Nullable Place next;
 
@@ -80,6 +85,7 @@ final class PartitionReader {
                         batch -> {
                             next = batch.next();
                             isAtEnd = batch.next().equals(from);
+                            isWaiting |= isAtEnd;
                             hasRead = true;
                             unhandled += batch.entries().size();
                             return batch.entries();
@@ -152,6 +158,14 @@ final class PartitionReader {
     /** Whether the reader is at or after a place, and all its entries have been handled. */
     boolean hasHandled(Place end) {
         return unhandled == 0 && next != null && next.compareTo(end) >= 0;
+    }
+
+    /** Like {@link #hasHandled}, but asks whether only holes are left before the place. */
+    Future<Boolean> hasOnlyHolesBefore(Place end) {
+        Place from = next;
+        return unhandled > 0 || from == null || !isWaiting
+                ? Future.succeededFuture(false)
+                : source.firstEntryFrom(from).map(first -> first.compareTo(end) >= 0);
     }
 
     boolean isStarted() {

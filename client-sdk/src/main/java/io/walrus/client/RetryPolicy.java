@@ -192,7 +192,9 @@ public final class RetryPolicy {
 
     /** Whether the cause of a failure is expected to be temporary. */
     boolean isTransient(Throwable failure) {
-        if (scope == Scope.REPEATABLE && isServerFault(failure)) {
+        if (scope == Scope.REPEATABLE
+                && (isServerFault(failure)
+                        || WalrusClientException.hasCode(failure, ErrorCode.FORGOTTEN))) {
             return false;
         }
         return WalrusClientException.mayRetry(failure)

@@ -181,7 +181,7 @@ final class TableLoader {
                             for (int next = first; next < end; next++) {
                                 int index = next;
                                 requests.add(
-                                        client.offsets(nameOf(index))
+                                        client.stableOffsets(nameOf(index))
                                                 .onSuccess(range -> ranges.put(index, range)));
                             }
                             // The offsets belong to the topic if it still exists afterwards.
@@ -210,7 +210,8 @@ final class TableLoader {
                                 new Wait(
                                                 () ->
                                                         progress.next >= end
-                                                                || reader.hasHandled(index, place))
+                                                                || reader.hasHandled(index, place),
+                                                () -> reader.hasOnlyHolesBefore(index, place))
                                         .start())
                 .onSuccess(
                         reached -> {
@@ -219,15 +220,23 @@ final class TableLoader {
                         });
     }
 
-    /** Polls the reader's progress, which takes no request. */
+    /**
+     * Polls the reader's progress, which takes no request. Markers and aborted records do not wake
+     * the reader, so an occasional read checks whether only those are left.
+     */
     private final class Wait {
+        private static final int POLLS_PER_READ = 8;
+
+        private final Supplier<Future<Boolean>> hasOnlyHoles;
         private final Supplier<Boolean> isOver;
         private final Promise<Void> over = Promise.promise();
         private long entriesSeen = awaitedEntries;
         private long idleSinceNanos = System.nanoTime();
         private int polls;
+        private Future<Boolean> lastRead = Future.succeededFuture(false);
 
-        Wait(Supplier<Boolean> isOver) {
+        Wait(Supplier<Boolean> isOver, Supplier<Future<Boolean>> hasOnlyHoles) {
+            this.hasOnlyHoles = hasOnlyHoles;
             this.isOver = isOver;
         }
 
@@ -243,7 +252,7 @@ final class TableLoader {
             }
             if (stopCause != null) {
                 over.fail(stopCause);
-            } else if (isOver.get()) {
+            } else if (isOver.get() || (lastRead.succeeded() && lastRead.result())) {
                 over.complete();
             } else if (System.nanoTime() - idleSinceNanos > RetryPolicy.REPEAT_NANOS) {
                 over.fail(
@@ -254,6 +263,9 @@ final class TableLoader {
                                         + " check 'walrus cluster health'",
                                 null));
             } else {
+                if (polls % POLLS_PER_READ == 2 && lastRead.isComplete()) {
+                    lastRead = hasOnlyHoles.get();
+                }
                 Contexts.after(context, RetryPolicy.REPEATABLE.pollMillis(polls++ / 8), this::poll);
             }
         }

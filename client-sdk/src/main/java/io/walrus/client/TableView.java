@@ -188,7 +188,8 @@ public final class TableView {
     }
 
     /**
-     * Waits until the view reflects every append that was acknowledged before this call.
+     * Waits until the view reflects every append that was acknowledged before this call, up to the
+     * oldest open transaction of each partition.
      *
      * @return a future that fails if the view ends, or makes no progress for a minute. In the
      *     second case, the view keeps running.

@@ -14,13 +14,16 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -227,6 +230,30 @@ public final class TopicGroup {
         return Contexts.onCaller(parts.size() == 1 ? parts.get(0) : Future.join(parts).mapEmpty());
     }
 
+    Future<Void> acknowledgeIn(TransactionalProducer producer, List<TakenEntry> entries) {
+        var parts = new ArrayList<Future<Reply>>();
+        byOrigin(entries)
+                .forEach(
+                        (origin, all) -> {
+                            for (int from = 0;
+                                    from < all.size();
+                                    from += Command.BATCH_ENTRIES_MAX) {
+                                int to = Math.min(all.size(), from + Command.BATCH_ENTRIES_MAX);
+                                parts.add(acknowledgeIn(producer, origin, all.subList(from, to)));
+                            }
+                        });
+        return Future.join(parts).mapEmpty();
+    }
+
+    private Future<Reply> acknowledgeIn(
+            TransactionalProducer producer, Origin origin, List<TakenEntry> entries) {
+        return requests.ask(
+                origin,
+                at ->
+                        new GroupCommand.AcknowledgeInTransaction(
+                                at, name, producer, receipts(entries)));
+    }
+
     private AckBatches acksOf(int partition) {
         return acksByPartition.computeIfAbsent(
                 partition,
@@ -357,9 +384,66 @@ public final class TopicGroup {
      *     exist yet
      */
     public GroupWorker work(GroupWorkerOptions options, Function<TakenEntry, Future<?>> handler) {
-        var worker = new GroupWorker(vertx, this, new GroupWorkerOptions(options), handler);
+        var worker = new GroupWorker(vertx, this, new GroupWorkerOptions(options), handler, true);
         worker.start();
         return worker;
+    }
+
+    /**
+     * Like {@link #work}, but runs the handler in a transaction that also acknowledges the entry.
+     * The handler may run several times for an entry, but only one of those transactions commits.
+     * Effects outside the transaction, such as sending an email, can still be repeated.
+     */
+    public GroupWorker workAtomically(
+            GroupWorkerOptions options, BiFunction<TakenEntry, Transaction, Future<?>> handler) {
+        return workAtomically(options, new TransactionOptions(), handler);
+    }
+
+    /**
+     * Like {@link #workAtomically(GroupWorkerOptions, BiFunction)}, with another timeout.
+     *
+     * @throws IllegalArgumentException if a transactional id is set
+     */
+    public GroupWorker workAtomically(
+            GroupWorkerOptions options,
+            TransactionOptions transactions,
+            BiFunction<TakenEntry, Transaction, Future<?>> handler) {
+        Objects.requireNonNull(handler, "handler");
+        var own = new TransactionOptions(transactions);
+        if (!own.getTransactionalId().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "workers must have no transactional id, because they would fence each other; got "
+                            + own.getTransactionalId());
+        }
+        var worker =
+                new GroupWorker(
+                        vertx,
+                        this,
+                        new GroupWorkerOptions(options),
+                        entry -> handleAtomically(entry, own, handler),
+                        false);
+        worker.start();
+        return worker;
+    }
+
+    private Future<Void> handleAtomically(
+            TakenEntry entry,
+            TransactionOptions options,
+            BiFunction<TakenEntry, Transaction, Future<?>> handler) {
+        var hasStarted = new AtomicBoolean();
+        return client.transaction(
+                        options,
+                        transaction -> {
+                            hasStarted.set(true);
+                            return GroupWorker.checked(handler.apply(entry, transaction))
+                                    .compose(handled -> transaction.acknowledge(this, entry));
+                        })
+                .recover(
+                        failure ->
+                                Future.failedFuture(
+                                        hasStarted.get()
+                                                ? failure
+                                                : new GroupWorker.NotStarted(failure)));
     }
 
     /**

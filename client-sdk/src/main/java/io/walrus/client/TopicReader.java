@@ -276,6 +276,14 @@ public final class TopicReader implements ReadStream<Entry> {
         return at < partitions.size() && partitions.get(at).hasHandled(end);
     }
 
+    /** See {@link PartitionReader#hasOnlyHolesBefore}. Call it on the context. */
+    Future<Boolean> hasOnlyHolesBefore(int index, Place end) {
+        int at = index - partitions.get(0).index();
+        return at < partitions.size()
+                ? partitions.get(at).hasOnlyHolesBefore(end)
+                : Future.succeededFuture(false);
+    }
+
     /** Fails with {@code NO_TOPIC} if the reader's topic was deleted. Call it on the context. */
     Future<?> checkTopic() {
         return partitions.get(0).partitions();

@@ -18,6 +18,7 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import java.time.Instant;
 import java.util.List;
@@ -35,6 +36,7 @@ final class VerbClient implements WalrusClient {
     private final CommandTransport transport;
     private final Incarnations incarnations = new Incarnations(System::nanoTime);
     private final RecordFallback toPayloads = new RecordFallback(System::nanoTime);
+    private final RecordFallback toOffsets = new RecordFallback(System::nanoTime);
     private final RecordFallback toConsecutive =
             new RecordFallback(System::nanoTime, Incarnations.RECHECK_NANOS);
 
@@ -43,6 +45,7 @@ final class VerbClient implements WalrusClient {
             new PartitionCounts(topic -> partitions(Partition.of(topic).name()), System::nanoTime);
 
     private final PartitionRouter router;
+    private final TransactionPool transactions;
     private final Tracing tracing;
     private final ClientMetrics metrics;
 
@@ -70,6 +73,10 @@ final class VerbClient implements WalrusClient {
         this.router = new PartitionRouter(eventLoop, counts);
         this.tracing = new Tracing(eventLoop, options, server);
         this.metrics = options.getMetrics();
+        this.transactions =
+                new TransactionPool(
+                        new TransactionRequests(this, eventLoop, options, System::nanoTime),
+                        options.getPendingMax());
     }
 
     static VerbClient create(Vertx vertx, WalrusClientOptions options) {
@@ -243,7 +250,15 @@ final class VerbClient implements WalrusClient {
 
     /** Appends records that already have their trace headers, if they need any. */
     Future<List<RecordPlace>> appendUntraced(String topic, List<TopicRecord> records) {
-        var batch = new RecordBatch(TopicName.check(topic), records, this::append);
+        return route(topic, records, this::append);
+    }
+
+    /** Divides records among their partitions, and passes each part to {@code send}. */
+    Future<List<RecordPlace>> route(
+            String topic,
+            List<TopicRecord> records,
+            Function<Command.OnTopic, Future<Place>> send) {
+        var batch = new RecordBatch(TopicName.check(topic), records, send);
         return router.send(
                 topic,
                 batch.bytes(),
@@ -252,6 +267,26 @@ final class VerbClient implements WalrusClient {
                         known == null
                                 ? batch.appendWhole()
                                 : watched(topic, batch.appendSplit(known.count(), known.sticky())));
+    }
+
+    @Override
+    public <T> Future<T> transaction(
+            TransactionOptions options, Function<Transaction, Future<T>> function) {
+        return transactions.run(
+                new TransactionOptions(options), Objects.requireNonNull(function, "function"));
+    }
+
+    /** Like {@link #offsets}, but the range ends before the oldest open transaction. */
+    Future<OffsetRange> stableOffsets(String topic) {
+        return toOffsets.send(
+                () ->
+                        call(new TransactionCommand.Status(topic), VerbClient::json)
+                                .map(
+                                        status ->
+                                                new OffsetRange(
+                                                        status.getLong("start"),
+                                                        status.getLong("stable"))),
+                () -> offsets(topic));
     }
 
     @Override
@@ -503,6 +538,7 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Void> close() {
+        transactions.close();
         return Contexts.closingOnCaller(
                 router.close()
                         .compose(

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Flow;
+import java.util.function.Function;
 
 /**
  * An asynchronous Walrus client. The API is the same over TCP and inside a node's process.
@@ -88,7 +89,8 @@ public interface WalrusClient {
     /**
      * Creates a client like {@link #over(Vertx, CommandTransport)}, with the tracing policy and the
      * metrics of the options. Trace headers are left out if they would make a request exceed {@code
-     * frameBytesMax}. The other options apply only to TCP, and are ignored.
+     * frameBytesMax}. The limits on pending requests apply to transactions. The other options apply
+     * only to TCP, and are ignored.
      */
     static WalrusClient over(Vertx vertx, CommandTransport transport, WalrusClientOptions options) {
         VertxVersion.requireSupported();
@@ -193,6 +195,29 @@ public interface WalrusClient {
     default Future<Place> appendOnce(String topic, AppendId id, List<TopicRecord> records) {
         throw new UnsupportedOperationException(
                 "appendOnce requires a TCP client with the option storedOnce");
+    }
+
+    /**
+     * Runs a {@linkplain #transaction(TransactionOptions, Function) transaction} with the default
+     * options.
+     */
+    default <T> Future<T> transaction(Function<Transaction, Future<T>> function) {
+        return transaction(new TransactionOptions(), function);
+    }
+
+    /**
+     * Runs a function once, on the caller's context, and commits its changes when its future
+     * succeeds. The transaction is aborted if the function throws, if its future or any change
+     * fails, or if the client is closed first. Up to 256 transactions without a transactional id
+     * run concurrently, and further ones wait.
+     *
+     * @return a future with the function's result. If it fails, nothing was committed, unless
+     *     {@link WalrusClientException#mayHaveHappened} is true. That is the case if the commit has
+     *     had no definite reply after a minute of retries.
+     */
+    default <T> Future<T> transaction(
+            TransactionOptions options, Function<Transaction, Future<T>> function) {
+        throw new UnsupportedOperationException("this client does not support transactions");
     }
 
     /**
@@ -457,7 +482,8 @@ public interface WalrusClient {
      * topic is normally {@linkplain TopicOptions#setCompacted compacted}, but need not be.
      *
      * @return a future that completes once the view reflects every append that was acknowledged
-     *     before this call. Transient failures are retried for a minute.
+     *     before this call, up to the oldest open transaction of each partition. Transient failures
+     *     are retried for a minute.
      */
     default Future<TableView> table(String topic, TableViewOptions options) {
         throw new UnsupportedOperationException("this client does not support table views");

@@ -131,6 +131,51 @@ public final class WalrusClientException extends RuntimeException {
                 failure);
     }
 
+    /** The failure of a request, as that of a transaction that is certainly not committed. */
+    static Throwable uncommitted(Throwable failure) {
+        if (!(failure instanceof WalrusClientException known)) {
+            return failure;
+        }
+        if (known.getCause() instanceof WalrusClientException ofOnePartition
+                && known.kind == ofOnePartition.kind) {
+            return uncommitted(ofOnePartition);
+        }
+        return new WalrusClientException(
+                known.kind,
+                known.errorCode,
+                known.mayRetry || known.errorCode == ErrorCode.ABORTED,
+                false,
+                withOutcome(known, "the transaction was not committed"),
+                known.getCause());
+    }
+
+    /**
+     * A commit without a definite reply. Even if this attempt was refused, an earlier one may
+     * count.
+     */
+    static WalrusClientException perhapsCommitted(Throwable failure) {
+        WalrusClientException last =
+                failure instanceof WalrusClientException known
+                        ? known
+                        : notSent(Kind.MALFORMED, failure.toString(), failure);
+        return new WalrusClientException(
+                last.kind,
+                last.errorCode,
+                false,
+                true,
+                withOutcome(
+                        last,
+                        "the transaction may have been committed, so check before you run it again"),
+                failure);
+    }
+
+    private static String withOutcome(WalrusClientException request, String outcome) {
+        return request.getMessage().replace(outcome(Verb.Effect.REPEATABLE), "")
+                + " ("
+                + outcome
+                + ")";
+    }
+
     /** A request that goes on although its caller has stopped waiting. */
     static WalrusClientException interrupted(InterruptedException cause) {
         return new WalrusClientException(

@@ -414,6 +414,8 @@ class RoundTripTest {
                 new TransactionCommand.ListAll(),
                 new TransactionCommand.Show(flag, flag ? "17" : id),
                 new TransactionCommand.Abort(Math.max(1, number)),
+                new GroupCommand.AcknowledgeInTransaction(
+                        topic, "g", producer, List.of(new Receipt(1, 2, 3))),
                 new TransactionCommand.Call(topic, records),
                 new TransactionCommand.Mark(topic, number, flag),
                 new TransactionCommand.Unfinished(topic, segment));

@@ -1,0 +1,102 @@
+package io.walrus.client;
+
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TransactionCommand;
+import io.walrus.protocol.TransactionalProducer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** Sends the requests of a client's transactions, all of which are safe to repeat. */
+final class TransactionRequests implements RetryPolicy.Timer {
+
+    private static final int BATCH_BYTES_MAX = 512 << 10;
+
+    /** More than a TXAPPEND with the longest names needs besides its records. */
+    private static final int HEAD_BYTES = 8 << 10;
+
+    final VerbClient client;
+    final Context eventLoop;
+
+    /** Limits the unanswered changes of all transactions. */
+    final AdmissionGate gate;
+
+    final int batchBytesMax;
+    private final LongSupplier nanoClock;
+
+    TransactionRequests(
+            VerbClient client,
+            Context eventLoop,
+            WalrusClientOptions options,
+            LongSupplier nanoClock) {
+        this.client = client;
+        this.eventLoop = eventLoop;
+        this.nanoClock = nanoClock;
+        this.gate = new AdmissionGate(options.getPendingMax(), options.getPendingBytesMax());
+        this.batchBytesMax = Math.min(BATCH_BYTES_MAX, options.getFrameBytesMax() - HEAD_BYTES);
+    }
+
+    /** Sends a request once. A refusal fails the future. */
+    Future<Reply> send(Command command) {
+        return client.send(command).map(reply -> GroupRequests.accepted(command, reply));
+    }
+
+    <T> Future<T> retried(Supplier<Future<T>> request) {
+        return RetryPolicy.REPEATABLE.retry(this, request);
+    }
+
+    Future<TransactionalProducer> init(String id, int timeoutMillis) {
+        var init = new TransactionCommand.Init(id, timeoutMillis);
+        return nextEpoch(init)
+                .recover(
+                        failure ->
+                                Future.failedFuture(
+                                        UnsupportedVerb.isCauseOf(failure)
+                                                        && !WalrusClientException.hasCode(
+                                                                failure, ErrorCode.UNSUPPORTED)
+                                                ? WalrusClientException.refused(
+                                                        init,
+                                                        new Reply.Err(
+                                                                ErrorCode.UNSUPPORTED,
+                                                                "this node does not support transactions; upgrade all nodes, and then run 'walrus cluster upgrade'"))
+                                                : failure));
+    }
+
+    Future<TransactionalProducer> end(TransactionalProducer producer, boolean commits) {
+        return nextEpoch(new TransactionCommand.End(producer, commits));
+    }
+
+    private Future<TransactionalProducer> nextEpoch(TransactionCommand.WithId command) {
+        return retried(() -> send(command))
+                .map(
+                        reply -> {
+                            try {
+                                var json = new JsonObject(((Reply.Json) reply).text());
+                                return new TransactionalProducer(
+                                        command.id(),
+                                        json.getLong("producer"),
+                                        json.getInteger("epoch"));
+                            } catch (RuntimeException malformed) {
+                                throw WalrusClientException.sent(
+                                        WalrusClientException.Kind.MALFORMED,
+                                        command,
+                                        "expected a producer and an epoch, got " + reply,
+                                        malformed);
+                            }
+                        });
+    }
+
+    @Override
+    public long nanoTime() {
+        return nanoClock.getAsLong();
+    }
+
+    @Override
+    public Future<?> pause(long millis) {
+        return Contexts.delay(eventLoop, millis);
+    }
+}
