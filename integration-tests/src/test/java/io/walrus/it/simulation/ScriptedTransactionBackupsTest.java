@@ -170,14 +170,14 @@ final class ScriptedTransactionBackupsTest {
                     appendToBoth(producer, "a");
                     var backup = new SteppedBackup(script.clients);
                     backup.runTo(Verb.PAUSE, Verb.SNAPX);
-                    Future<Reply> commit =
-                            script.clients
-                                    .connect()
-                                    .send(new TransactionCommand.End(producer.epoch(), true));
+                    var end = new TransactionCommand.End(producer.epoch(), true);
+                    Future<Reply> commit = script.clients.connect().send(end);
                     script.append(List.of("plain"));
                     assertThat(commit.isComplete()).isFalse();
                     if (hangs) {
                         time.runFor(2_000);
+                        // The first request may have timed out.
+                        commit = script.clients.connect().send(end);
                     } else {
                         backup.finish();
                     }
