@@ -22,6 +22,7 @@ import io.walrus.protocol.Verb;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -222,8 +223,10 @@ final class ScriptedTransactionBackupsTest {
 
                     while (!backup.isComplete()) {
                         producer.append(OTHER, "b");
-
+                        long startNanos = time.nanos();
                         producer.commit();
+                        assertThat(Duration.ofNanos(time.nanos() - startNanos))
+                                .isLessThan(Duration.ofSeconds(3));
 
                         time.runFor(500);
                     }

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
     @JsonSubTypes.Type(value = CoordinatorRequest.Abort.class, name = "abort"),
     @JsonSubTypes.Type(value = CoordinatorRequest.Unknown.class, name = "unknown"),
     @JsonSubTypes.Type(value = CoordinatorRequest.Describe.class, name = "describe"),
-    @JsonSubTypes.Type(value = CoordinatorRequest.Pause.class, name = "pause")
+    @JsonSubTypes.Type(value = CoordinatorRequest.Pause.class, name = "pause"),
+    @JsonSubTypes.Type(value = CoordinatorRequest.AwaitCommits.class, name = "await_commits")
 })
 sealed interface CoordinatorRequest {
 
@@ -49,4 +50,10 @@ sealed interface CoordinatorRequest {
             implements CoordinatorRequest {}
 
     record Pause(int millis) implements CoordinatorRequest {}
+
+    /**
+     * Waits for the markers of all commits. It is not part of a pause, which each retry would
+     * renew.
+     */
+    record AwaitCommits() implements CoordinatorRequest {}
 }

@@ -128,6 +128,13 @@ final class TransactionCoordinator implements Coordinator {
         if (request instanceof CoordinatorRequest.Pause pause) {
             return pause(pause.millis());
         }
+        if (request instanceof CoordinatorRequest.AwaitCommits) {
+            return finished(
+                            state.unfinished().stream()
+                                    .filter(one -> one.state == State.COMMITTING)
+                                    .toList())
+                    .map(true);
+        }
         return Future.succeededFuture(
                 describe((CoordinatorRequest.Describe) request).toArray(TransactionReport[]::new));
     }
@@ -141,11 +148,7 @@ final class TransactionCoordinator implements Coordinator {
 
     private Future<Long> pause(int millis) {
         pausedUntilNanos = scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        return finished(
-                        state.unfinished().stream()
-                                .filter(one -> millis > 0 && one.state == State.COMMITTING)
-                                .toList())
-                .map(commitMark);
+        return Future.succeededFuture(commitMark);
     }
 
     synchronized List<TransactionReport> describe(CoordinatorRequest.Describe wanted) {

@@ -247,15 +247,20 @@ public final class Transactions implements Participants.Coordinators {
      * @return a mark. If two calls return equal marks, nothing was committed between them
      */
     public Future<List<Long>> pauseCommits(int millis) {
-        var pause = new CoordinatorRequest.Pause(millis);
+
         return Future.all(
                         IntStream.range(0, COORDINATORS)
-                                .mapToObj(
-                                        index ->
-                                                orIfUnused(
-                                                        call(index, pause, Long.class), () -> 0L))
+                                .mapToObj(index -> orIfUnused(pause(index, millis), () -> 0L))
                                 .toList())
                 .map(all -> all.<Long>list());
+    }
+
+    private Future<Long> pause(int coordinator, int millis) {
+        Future<Long> paused = call(coordinator, new CoordinatorRequest.Pause(millis), Long.class);
+        var await = new CoordinatorRequest.AwaitCommits();
+        return millis == 0
+                ? paused
+                : paused.compose(mark -> call(coordinator, await, Boolean.class).map(mark));
     }
 
     /** A coordinator that does not answer is assumed to know its transactions. */
