@@ -22,6 +22,14 @@ record FoundEntries(EntryBatch batch, OptionalLong missed) {
         return new FoundEntries(new EntryBatch(entries, next), OptionalLong.empty());
     }
 
+    /** Whether a read from that place has passed holes after its last entry, and missed nothing. */
+    boolean endsWithHoles(Place from) {
+        List<Entry> entries = batch.entries();
+        long start = from.segment() == batch.next().segment() ? from.offset() : 0;
+        long reached = entries.isEmpty() ? start : entries.get(entries.size() - 1).nextOffset();
+        return missed.orElse(-1) == 0 && reached < batch.next().offset();
+    }
+
     /**
      * Decodes the reply to READX, READR or READ.
      *

@@ -33,6 +33,12 @@ final class PartitionReader {
     /** Null until the start has been resolved. */
     private @Nullable Place next;
 
+    /**
+     * The end of the holes that follow the last entry that was read, until the cursor has passed
+     * them.
+     */
+    private @Nullable Place afterHoles;
+
     private boolean isAtEnd;
     private boolean hasRead;
 
@@ -80,14 +86,21 @@ final class PartitionReader {
         return (waitMillis > 0 && canWait()
                         ? source.waitAndReadFrom(from, waitMillis)
                         : source.readFrom(from))
-                .compose(found -> reportMissed(from, found))
+                .compose(found -> reportMissed(from, found).map(found))
                 .map(
-                        batch -> {
+                        found -> {
+                            EntryBatch batch = found.batch();
                             next = batch.next();
                             isAtEnd = batch.next().equals(from);
                             isWaiting |= isAtEnd;
                             hasRead = true;
                             unhandled += batch.entries().size();
+                            if (found.endsWithHoles(from)) {
+                                afterHoles = batch.next();
+                            } else if (!batch.entries().isEmpty()) {
+                                afterHoles = null;
+                            }
+                            passHoles();
                             return batch.entries();
                         });
     }
@@ -153,6 +166,17 @@ final class PartitionReader {
 
     void onHandled() {
         unhandled--;
+        passHoles();
+    }
+
+    /**
+     * A cursor before a marker would show a lag, and count the marker as missed once it is removed.
+     */
+    private void passHoles() {
+        if (unhandled == 0 && afterHoles != null && cursor != null) {
+            cursor.delivered(afterHoles);
+            afterHoles = null;
+        }
     }
 
     /** Whether the reader is at or after a place, and all its entries have been handled. */

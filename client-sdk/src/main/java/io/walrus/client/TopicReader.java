@@ -428,12 +428,12 @@ public final class TopicReader implements ReadStream<Entry> {
         @Override
         public void onHandled(Entry entry) {
             PartitionReader partition = partitions.get(merged == null ? 0 : entry.partition());
-            partition.onHandled();
             ReaderCursor cursor = partition.cursor();
             if (cursor != null) {
                 cursor.delivered(new Place(entry.segment(), entry.nextOffset()), pipedWrite);
                 pipedWrite = null;
             }
+            partition.onHandled();
         }
 
         @Override

@@ -172,6 +172,19 @@ class CommittedReadsTest {
     }
 
     @Test
+    void cursorOfAReaderPassesTrailingMarkers() {
+        app.fill();
+        await(new HeldTransaction(client).with(topic, "a").commit());
+        var options = new TopicReaderOptions().setCursor("c").setEndingAtEnd(true);
+        assertThat(await(client.reader(topic, options).collect(Collectors.toList()))).hasSize(1);
+        assertThat(await(client.cursorOffset(topic, "c"))).isEqualTo(2);
+
+        new HeldTransaction(client).with(topic, "x").abort();
+        assertThat(await(client.reader(topic, options).collect(Collectors.toList()))).isEmpty();
+        assertThat(await(client.cursorOffset(topic, "c"))).isEqualTo(4);
+    }
+
+    @Test
     void groupRedeliversAroundHolesAndReportsNothingWaitingWhenDrained() {
         app.fill();
         for (String value : List.of("a", "b")) {
