@@ -106,9 +106,12 @@ final class GroupReporter {
             return CompletableFuture.completedStage(0L);
         }
         SegmentMetadata segment = part.segment();
-        // The rest of a compacted segment may consist of holes.
+        // The rest of the segment may consist of holes.
+        boolean mayHaveHoles =
+                segment.compacted().isPresent()
+                        || (topic.transactions().isPresent() && topic.isStable(segment.number()));
         Optional<SegmentMetadata> next =
-                segment.compacted().flatMap(holes -> topic.segmentAfter(segment.number()));
+                mayHaveHoles ? topic.segmentAfter(segment.number()) : Optional.empty();
         return node.timeOf(new SegmentId(topic.name(), segment.number()), part.storedOffsetOf(at))
                 .thenApply(time -> Math.max(0, clockMillis.getAsLong() - time))
                 .exceptionallyCompose(

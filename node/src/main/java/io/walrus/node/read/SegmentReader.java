@@ -344,15 +344,15 @@ public final class SegmentReader {
     }
 
     /**
-     * When a segment's first entry at or after an offset was appended, in milliseconds since 1970.
-     * Fails if there is no such entry.
+     * When a segment's first committed entry at or after an offset was appended, in milliseconds
+     * since 1970. Fails if there is no such entry.
      */
     public CompletionStage<Long> timeOf(SegmentId id, long offset) {
         Optional<StoredSegment> segment = StoredSegment.find(metadata.view(), id);
         if (segment.isEmpty()) {
             return CompletableFuture.failedFuture(ReadErrors.notNow(id));
         }
-        var first = new FirstAppendTime(RecordSink.Isolation.UNCOMMITTED);
+        var first = new FirstAppendTime(RecordSink.Isolation.COMMITTED);
         return read(segment.get(), offset, false, first)
                 .thenApply(result -> first.millis().orElseThrow(() -> ReadErrors.notNow(id)));
     }
