@@ -55,6 +55,8 @@ module io.walrus.client {
             info.picocli;
     opens io.walrus.cli.topic to
             info.picocli;
+    opens io.walrus.cli.transaction to
+            info.picocli;
     opens io.walrus.cli.transfer to
             info.picocli;
 }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
 /** {@code walrus transaction abort TRANSACTION}. */
 @CommandLine.Command(
         name = "abort",
-        description = "Abort an open transaction, so that the readers behind it continue.",
+        description = "Abort an open transaction, to release the readers that it holds back.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
