@@ -47,6 +47,18 @@ final class AcceptLossCommandTest extends CliAtServer {
     }
 
     @Test
+    void stateOfTransactionsHasItsOwnConsequences() {
+        useServer(
+                request ->
+                        new Reply.Json(
+                                MISSING.replace(
+                                        "\"holds\":\"group\"", "\"holds\":\"transactions\"")));
+
+        assertThat(run("cluster", "accept-loss", "--dry-run").out())
+                .contains("the state of transactions, partition 0", "only in part");
+    }
+
+    @Test
     void terminalAsksFirst() {
         useServer(request -> new Reply.Json(MISSING));
 

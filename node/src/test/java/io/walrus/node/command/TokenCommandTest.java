@@ -46,6 +46,18 @@ final class TokenCommandTest {
     }
 
     @Test
+    void transactionalIdsMayBeAnyTextOrAPrefix() {
+        Output made = run("shop", "--transactions", "Sink: shop/*,till");
+        var gate = new AccessGate(() -> rulesOf(made, made));
+        gate.introduce(made.token());
+
+        assertThat(List.of("Sink: shop/1", "till", "till2"))
+                .map(gate::mayUseTransactionalId)
+                .containsExactly(true, true, false);
+        assertRefused("a transactional id or a prefix", "a", "--transactions", "*-shop");
+    }
+
+    @Test
     void existingTokenGetsAUser() throws IOException {
         Output made = run("shop", "--read", "orders");
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.client.WalrusClient;
 import io.walrus.node.NodeFixture;
+import io.walrus.node.RawTransaction;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.PackedWriter;
 import io.walrus.node.storage.StoredSegment;
@@ -37,6 +38,23 @@ class WalDumpOfRecordsTest {
         assertThat(run("dump", dir.resolve("log").toString(), "--topic", "events/1").lines())
                 .map(line -> line.substring(line.indexOf("Z ") + 2))
                 .containsExactly("3 \"one\"", "3 \"two\"", "0 \"\"");
+    }
+
+    @Test
+    void dumpShowsTheRecordsAndMarkersOfTransactions() {
+        try (NodeFixture node = NodeFixture.start(dir)) {
+            WalrusClient client = node.node().client();
+            NodeFixture.await(client.register("events"));
+            new RawTransaction(client, "a").append("events", "kept").end(true);
+            new RawTransaction(client, "a").append("events", "dropped").end(false);
+        }
+
+        assertThat(run("dump", dir.resolve("log").toString(), "--topic", "events/1"))
+                .containsSubsequence(
+                        "\"kept\"",
+                        "\"commit marker of transaction ",
+                        "\"dropped\"",
+                        "\"abort marker of transaction ");
     }
 
     @Test
