@@ -154,7 +154,9 @@ final class Backups implements AutoCloseable {
     private void restoreIntoNewCluster(int snapshot, Map<CursorPosition, StoredRecord> source) {
         var cluster = new Cluster(time, clients.cluster.setup);
         var others = new Clients(cluster);
-        compacted.ifPresent(topic -> cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST));
+        if (compacted.isPresent() || clients.idOf(TransactionWorkload.RESULTS).isPresent()) {
+            cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
+        }
         cluster.start();
         new Convergence(cluster).await();
         succeed(BlockingClient.start(others, link -> commands.restore(link, snapshot, Map.of())));

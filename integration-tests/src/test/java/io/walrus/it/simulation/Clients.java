@@ -12,6 +12,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Sends the requests of clients to random nodes, and repeats their steps until the run ends. */
@@ -92,6 +93,24 @@ final class Clients {
         Promise<Void> over = Promise.promise();
         time.afterMillis(millis, over::complete);
         return over.future();
+    }
+
+    /**
+     * Sends a request up to that many times until its result is final, and returns the last one.
+     */
+    <T> Future<T> retry(int attemptsMax, Supplier<Future<T>> request, Predicate<T> isFinal) {
+        return request.get()
+                .compose(
+                        result ->
+                                attemptsMax == 1 || isFinal.test(result)
+                                        ? Future.succeededFuture(result)
+                                        : sleep(time.between(1, 400))
+                                                .compose(
+                                                        later ->
+                                                                retry(
+                                                                        attemptsMax - 1,
+                                                                        request,
+                                                                        isFinal)));
     }
 
     /** Starts no further step. */

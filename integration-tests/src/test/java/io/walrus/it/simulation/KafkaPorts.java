@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Gives every node of a cluster a Kafka port, also after each restart. */
 final class KafkaPorts {
@@ -105,6 +106,13 @@ final class KafkaPorts {
                                 Optional.ofNullable(listeners.get(node))
                                         .ifPresent(listener -> link.open(node, listener)));
         return link;
+    }
+
+    /** Sends one request on a connection of its own; see {@link KafkaLink#send}. */
+    <T extends ApiMessage> Future<Optional<T>> call(
+            int nodeId, ApiMessage request, int version, Class<T> reply) {
+        KafkaLink link = connect(nodeId);
+        return link.send(request, version, reply).andThen(answered -> link.close());
     }
 
     /** Other clients take nearly all memory of a node for a moment, so that requests must wait. */

@@ -67,6 +67,7 @@ final class Node {
     private Set<Verb> unknownToPeers = Set.of();
     private final Map<Verb, Integer> peerRequests = new EnumMap<>(Verb.class);
     private final Map<Verb, ErrorCode> peerRefusals = new EnumMap<>(Verb.class);
+    private final Map<Verb, List<Runnable>> heldReplies = new EnumMap<>(Verb.class);
     private @Nullable DataPlaneWiring plane;
     private @Nullable NodeHealthCheck health;
 
@@ -287,7 +288,12 @@ final class Node {
                         cluster.time.fail(
                                 "node %d answered %s with %s".formatted(id(), command, reply));
                     }
-                    watched.accept(reply);
+                    List<Runnable> held = isPeer ? heldReplies.get(command.verb()) : null;
+                    if (held == null) {
+                        watched.accept(reply);
+                    } else {
+                        held.add(() -> watched.accept(reply));
+                    }
                 });
     }
 
@@ -307,6 +313,16 @@ final class Node {
     /** Answers the requests of other nodes that have this verb with an error. */
     void refusePeers(Verb verb, ErrorCode code) {
         peerRefusals.put(verb, code);
+    }
+
+    /** Delays the replies to other nodes' requests with this verb until the result is run. */
+    Runnable holdPeerReplies(Verb verb) {
+        List<Runnable> held = new ArrayList<>();
+        heldReplies.put(verb, held);
+        return () -> {
+            heldReplies.remove(verb);
+            held.forEach(Runnable::run);
+        };
     }
 
     void servePeers(Verb verb) {

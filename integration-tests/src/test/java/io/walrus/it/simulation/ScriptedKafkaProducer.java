@@ -7,31 +7,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
-import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
-import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
-import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
-import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
-import org.apache.kafka.common.message.OffsetFetchRequestData;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
-import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
-import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
-import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
-import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
@@ -67,25 +53,14 @@ final class ScriptedKafkaProducer {
 
     /** The first call fences the id's holder, and later ones continue as the holder. */
     Errors init() {
-        var request =
-                new InitProducerIdRequestData()
-                        .setTransactionalId(ID)
-                        .setTransactionTimeoutMs(TIMEOUT_MILLIS)
-                        .setProducerId(producerId)
-                        .setProducerEpoch(epoch);
+        var request = requests().init(TIMEOUT_MILLIS);
         var reply = call(request, 4, InitProducerIdResponseData.class);
         start(reply.producerId(), reply.producerEpoch());
         return Errors.forCode(reply.errorCode());
     }
 
     List<Errors> addPartitions(Integer... indexes) {
-        var request =
-                new AddPartitionsToTxnRequestData()
-                        .setV3AndBelowTransactionalId(ID)
-                        .setV3AndBelowProducerId(producerId)
-                        .setV3AndBelowProducerEpoch(epoch);
-        request.v3AndBelowTopics()
-                .add(new AddPartitionsToTxnTopic().setName(TOPIC).setPartitions(List.of(indexes)));
+        var request = requests().addPartitions(TOPIC, List.of(indexes));
         var results =
                 call(request, 0, AddPartitionsToTxnResponseData.class)
                         .resultsByTopicV3AndBelow()
@@ -97,38 +72,19 @@ final class ScriptedKafkaProducer {
     }
 
     Errors addOffsets() {
-        var request =
-                new AddOffsetsToTxnRequestData()
-                        .setTransactionalId(ID)
-                        .setProducerId(producerId)
-                        .setProducerEpoch(epoch)
-                        .setGroupId(GROUP);
+        var request = requests().addOffsets();
         return Errors.forCode(call(request, 0, AddOffsetsToTxnResponseData.class).errorCode());
     }
 
     Errors commitOffset(long offset, int version) {
-        var partition = new TxnOffsetCommitRequestPartition().setCommittedOffset(offset);
-        var request =
-                new TxnOffsetCommitRequestData()
-                        .setTransactionalId(ID)
-                        .setProducerId(producerId)
-                        .setProducerEpoch(epoch)
-                        .setGroupId(GROUP);
-        request.topics()
-                .add(
-                        new TxnOffsetCommitRequestTopic()
-                                .setName(TOPIC)
-                                .setPartitions(List.of(partition)));
+        var request = requests().commitOffset(TOPIC, offset);
         var reply = call(groupCoordinator(), request, version, TxnOffsetCommitResponseData.class);
         return Errors.forCode(reply.topics().get(0).partitions().get(0).errorCode());
     }
 
     /** Returns the group's stable offset, or the error. */
     Object stableOffset() {
-        var topic = new OffsetFetchRequestTopics().setName(TOPIC).setPartitionIndexes(List.of(0));
-        var request = new OffsetFetchRequestData().setRequireStable(true);
-        request.groups()
-                .add(new OffsetFetchRequestGroup().setGroupId(GROUP).setTopics(List.of(topic)));
+        var request = requests().stableOffset(TOPIC);
         var reply = call(groupCoordinator(), request, 8, OffsetFetchResponseData.class);
         var found = reply.groups().get(0).topics().get(0).partitions().get(0);
         return found.errorCode() == 0 ? found.committedOffset() : Errors.forCode(found.errorCode());
@@ -143,20 +99,13 @@ final class ScriptedKafkaProducer {
     }
 
     Errors produce(String value, int version) {
-        var batch =
-                MemoryRecords.withTransactionalRecords(
-                        Compression.NONE,
-                        Math.max(0, producerId),
-                        (short) Math.max(0, epoch),
-                        sequence,
-                        new SimpleRecord(value.getBytes(StandardCharsets.UTF_8)));
-        var data = new ProduceRequestData.PartitionProduceData().setRecords(batch);
-        var request = new ProduceRequestData().setAcks((short) -1).setTransactionalId(ID);
-        request.topicData()
-                .add(
-                        new ProduceRequestData.TopicProduceData()
-                                .setName(TOPIC)
-                                .setPartitionData(List.of(data)));
+        var request =
+                requests()
+                        .produce(
+                                TOPIC,
+                                0,
+                                sequence,
+                                new SimpleRecord(value.getBytes(StandardCharsets.UTF_8)));
         var result =
                 call(request, version, ProduceResponseData.class)
                         .responses()
@@ -173,15 +122,14 @@ final class ScriptedKafkaProducer {
     }
 
     Errors end(boolean commits, int version) {
-        var request =
-                new EndTxnRequestData()
-                        .setTransactionalId(ID)
-                        .setProducerId(producerId)
-                        .setProducerEpoch(epoch)
-                        .setCommitted(commits);
+        var request = requests().end(commits);
         var reply = call(request, version, EndTxnResponseData.class);
         start(reply.producerId(), reply.producerEpoch());
         return Errors.forCode(reply.errorCode());
+    }
+
+    private KafkaTransactionRequests requests() {
+        return new KafkaTransactionRequests(ID, GROUP, producerId, epoch);
     }
 
     private void start(long nextId, short nextEpoch) {

@@ -54,7 +54,7 @@ final class ScriptedProducer {
         end(false);
     }
 
-    private void end(boolean commits) {
+    void end(boolean commits) {
         epoch =
                 epochIn(
                         epoch.id(),

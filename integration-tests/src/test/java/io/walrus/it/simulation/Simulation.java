@@ -67,7 +67,8 @@ final class Simulation {
                     seed % 3 != 0 || simulation.backups.isPresent(),
                     seed % 5 == 4,
                     seed % 5 == 2,
-                    seed % 4 == 1);
+                    seed % 4 == 1,
+                    seed % 9 == 2 || seed % 9 == 5);
         } catch (RuntimeException | AssertionError thrown) {
             var stack = new StringWriter();
             thrown.printStackTrace(new PrintWriter(stack));
@@ -85,7 +86,12 @@ final class Simulation {
                 time.fingerprint());
     }
 
-    private void run(boolean isNew, boolean hasDelays, boolean hasHoles, boolean isCompacted) {
+    private void run(
+            boolean isNew,
+            boolean hasDelays,
+            boolean hasHoles,
+            boolean isCompacted,
+            boolean hasTransactions) {
         var convergence = new Convergence(cluster);
         if (isNew) {
             cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
@@ -100,7 +106,16 @@ final class Simulation {
             time.afterMillis(time.between(0, FAULT_MILLIS), () -> cluster.levels.keepAsking(level));
         }
         useOrdinaryTopic();
-        if (time.chance(0.3)) {
+        Optional<TransactionWorkload> transactions = Optional.empty();
+        if (hasTransactions) {
+            transactions =
+                    Optional.of(
+                            new TransactionWorkload(
+                                    clients,
+                                    time.chance(0.5)
+                                            ? Optional.of(kafkaPorts())
+                                            : Optional.empty()));
+        } else if (time.chance(0.3)) {
             useManyQuietTopics();
         } else {
             useFewBusyTopics();
@@ -134,6 +149,7 @@ final class Simulation {
         kafka.forEach(KafkaPartition::finish);
         groups.forEach(group -> group.drain(DRAIN_MILLIS_MAX));
         jobs.ifPresent(Jobs::check);
+        transactions.ifPresent(TransactionWorkload::check);
         sparse.ifPresent(SparseTopic::check);
         compacted.ifPresent(CompactedTopic::finish);
         backups.ifPresent(Backups::check);

@@ -170,18 +170,17 @@ final class Workers {
         long end = time.millis() + millisMax;
         while (true) {
             HistoryRecorder.WorkCall call = history.work(0, 0, topic, GROUP);
-            var state =
-                    new JsonObject(
-                            ((Reply.Json) clients.insist(new GroupCommand.State(topic, GROUP)))
-                                    .text());
-            if (state.getLong("waiting") + state.getLong("taken") + state.getLong("overdue") == 0) {
+            if (isDone(clients, topic, GROUP)) {
                 call.was(WorkStep.NOTHING_LEFT, List.of());
                 recordDeadLetters();
                 return;
             }
             if (time.millis() > end) {
                 throw new AssertionError(
-                        "the group of %s does not drain: %s".formatted(topic, state));
+                        "the group of %s does not drain: %s"
+                                .formatted(
+                                        topic,
+                                        clients.insist(new GroupCommand.State(topic, GROUP))));
             }
             var tookSome = new AtomicBoolean(true);
             while (tookSome.getAndSet(false) && time.millis() <= end) {
@@ -195,6 +194,14 @@ final class Workers {
             }
             time.runFor(200);
         }
+    }
+
+    /** Whether a group reports that it has no entries left. */
+    static boolean isDone(Clients clients, String topic, String group) {
+        var state =
+                new JsonObject(
+                        ((Reply.Json) clients.insist(new GroupCommand.State(topic, group))).text());
+        return state.getLong("waiting") + state.getLong("taken") + state.getLong("overdue") == 0;
     }
 
     private void recordDeadLetters() {

@@ -1,0 +1,71 @@
+package io.walrus.it.simulation;
+
+import io.vertx.core.Future;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.Consumer;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.requests.FetchResponse;
+
+/** A Kafka consumer that reads one partition from its start with {@code read_committed}. */
+final class CommittedConsumer {
+
+    private final KafkaPorts ports;
+    private final String topic;
+    private final int partition;
+    private final Consumer<String> handler;
+    private long position;
+
+    CommittedConsumer(KafkaPorts ports, String topic, int partition, Consumer<String> handler) {
+        this.ports = ports;
+        this.topic = topic;
+        this.partition = partition;
+        this.handler = handler;
+    }
+
+    /** Sends one Fetch, and completes with whether the position has advanced. */
+    Future<Boolean> fetch(Machine through, int bytesMax) {
+        long from = position;
+        var wanted =
+                new FetchRequestData.FetchPartition()
+                        .setPartition(partition)
+                        .setFetchOffset(from)
+                        .setPartitionMaxBytes(bytesMax);
+        var request =
+                new FetchRequestData()
+                        .setMinBytes(1)
+                        .setMaxWaitMs(200)
+                        .setIsolationLevel(IsolationLevel.READ_COMMITTED.id());
+        request.topics()
+                .add(
+                        new FetchRequestData.FetchTopic()
+                                .setTopic(topic)
+                                .setPartitions(List.of(wanted)));
+        return ports.call(through.id, request, 12, FetchResponseData.class)
+                .map(
+                        reply -> {
+                            reply.ifPresent(
+                                    found ->
+                                            found.responses()
+                                                    .forEach(
+                                                            one ->
+                                                                    handle(
+                                                                            one.partitions()
+                                                                                    .get(0))));
+                            return position > from;
+                        });
+    }
+
+    private void handle(FetchResponseData.PartitionData data) {
+        for (var batch : FetchResponse.recordsOrFail(data).batches()) {
+            for (var record : batch) {
+                if (!batch.isControlBatch() && record.offset() >= position) {
+                    handler.accept(StandardCharsets.UTF_8.decode(record.value()).toString());
+                }
+            }
+            position = Math.max(position, batch.nextOffset());
+        }
+    }
+}

@@ -1,0 +1,222 @@
+package io.walrus.it.simulation;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Compares what transactional producers were told with what readers got. Every value is unique. */
+final class TransactionChecker {
+
+    enum Check {
+        /** No reader gets a record before its commit is requested, or if that is refused. */
+        ABORTED_READ,
+        /** A confirmed commit takes effect, and no reader skips it. */
+        LOST_COMMIT,
+        /** A transaction's records and the consumption of its input take effect together. */
+        TORN_TRANSACTION,
+        /** Each record is read once, and each input is consumed once. */
+        DUPLICATE,
+        /** After the faults, every reader reaches the end. */
+        BLOCKED_READER
+    }
+
+    /** What a producer knows about its transaction. */
+    enum Outcome {
+        OPEN,
+        UNKNOWN,
+        COMMITTED,
+        ABORTED,
+        REFUSED
+    }
+
+    /** What a reader is promised. */
+    enum Delivery {
+        EXACTLY_ONCE,
+        AT_LEAST_ONCE,
+        AT_MOST_ONCE
+    }
+
+    /** A transaction, or a plain append. */
+    static final class Attempt {
+        final String producer;
+        Outcome outcome = Outcome.OPEN;
+        Optional<String> input = Optional.empty();
+
+        /** Only the values in topics that are never deleted. */
+        private final List<String> values = new ArrayList<>();
+
+        private Attempt(String producer) {
+            this.producer = producer;
+        }
+
+        private boolean mayBeCommitted() {
+            return outcome == Outcome.UNKNOWN || outcome == Outcome.COMMITTED;
+        }
+
+        @Override
+        public String toString() {
+            return "the %s transaction of %s with %s and the input %s"
+                    .formatted(outcome, producer, values, input.orElse("none"));
+        }
+    }
+
+    /** The values that one reader has got from one partition. */
+    final class Reading {
+        final String name;
+        final String partition;
+        private final Delivery delivery;
+        private final Set<String> values = new LinkedHashSet<>();
+
+        private Reading(String name, String partition, Delivery delivery) {
+            this.name = name + " of " + partition;
+            this.partition = partition;
+            this.delivery = delivery;
+        }
+
+        void add(String value) {
+            checkCommitted(value);
+            expect(
+                    Check.DUPLICATE,
+                    values.add(value) || delivery == Delivery.AT_LEAST_ONCE,
+                    () -> "%s got %s twice".formatted(name, value));
+        }
+
+        boolean has(String value) {
+            return values.contains(value);
+        }
+
+        private void checkCommitted(String value) {
+            Attempt writer = writers.get(value);
+            expect(
+                    Check.ABORTED_READ,
+                    writer != null && writer.mayBeCommitted(),
+                    () -> "%s got %s from %s".formatted(name, value, writer));
+        }
+    }
+
+    private final Timeline time;
+    private final boolean mayLoseWrites;
+    private final List<Attempt> attempts = new ArrayList<>();
+    private final Map<String, Attempt> writers = new HashMap<>();
+    private final List<Reading> readings = new ArrayList<>();
+
+    TransactionChecker(Timeline time, boolean mayLoseWrites) {
+        this.time = time;
+        this.mayLoseWrites = mayLoseWrites;
+    }
+
+    Attempt begin(String producer) {
+        var attempt = new Attempt(producer);
+        attempts.add(attempt);
+        return attempt;
+    }
+
+    String newValue(Attempt writer, boolean mustSurvive) {
+        String value = "t" + writers.size();
+        writers.put(value, writer);
+        if (mustSurvive) {
+            writer.values.add(value);
+        }
+        return value;
+    }
+
+    Reading newReading(String name, String partition, Delivery delivery) {
+        var reading = new Reading(name, partition, delivery);
+        readings.add(reading);
+        return reading;
+    }
+
+    List<Attempt> attempts() {
+        return List.copyOf(attempts);
+    }
+
+    /**
+     * Call it when all readers have finished.
+     *
+     * @param consumed the inputs that are acknowledged, or before a cursor or a committed offset
+     */
+    void check(Set<String> consumed) {
+        Map<String, Set<String>> byPartition = new TreeMap<>();
+        for (Reading reading : readings) {
+            reading.values.forEach(reading::checkCommitted);
+            byPartition
+                    .computeIfAbsent(reading.partition, name -> new TreeSet<>())
+                    .addAll(reading.values);
+        }
+        Set<String> visible = new HashSet<>();
+        byPartition.values().forEach(visible::addAll);
+        attempts.forEach(attempt -> checkWhole(attempt, visible));
+        checkInputs(visible, consumed);
+        for (Reading reading : readings) {
+            List<String> skipped =
+                    byPartition.getOrDefault(reading.partition, Set.of()).stream()
+                            .filter(value -> !reading.has(value))
+                            .toList();
+            expect(
+                    Check.LOST_COMMIT,
+                    skipped.isEmpty() || reading.delivery == Delivery.AT_MOST_ONCE,
+                    () -> "%s skipped %s".formatted(reading.name, skipped));
+        }
+    }
+
+    private void checkWhole(Attempt attempt, Set<String> visible) {
+        List<String> found = attempt.values.stream().filter(visible::contains).toList();
+        expect(
+                Check.LOST_COMMIT,
+                !found.isEmpty() || attempt.outcome != Outcome.COMMITTED,
+                () -> "nothing is left of " + attempt);
+        expect(
+                Check.TORN_TRANSACTION,
+                found.isEmpty() || found.equals(attempt.values),
+                () -> "only %s is left of %s".formatted(found, attempt));
+    }
+
+    private void checkInputs(Set<String> visible, Set<String> consumed) {
+        Map<String, Attempt> results = new HashMap<>();
+        for (Attempt attempt : attempts) {
+            if (attempt.input.isPresent() && attempt.values.stream().anyMatch(visible::contains)) {
+                Attempt earlier = results.put(attempt.input.get(), attempt);
+                expect(
+                        Check.DUPLICATE,
+                        earlier == null,
+                        () -> "%s repeats %s".formatted(attempt, earlier));
+                expect(
+                        Check.TORN_TRANSACTION,
+                        consumed.contains(attempt.input.get()),
+                        () -> attempt + " has not consumed its input");
+            }
+        }
+        for (String input : consumed) {
+            expect(
+                    Check.TORN_TRANSACTION,
+                    results.containsKey(input),
+                    () -> input + " was consumed without a result");
+        }
+    }
+
+    /** Repeats a reader's step until it reports the end, for longer than any transaction lasts. */
+    void awaitEnd(String reader, BooleanSupplier step) {
+        long end = time.millis() + 30_000;
+        while (!step.getAsBoolean()) {
+            if (time.millis() > end) {
+                throw new AssertionError(
+                        "%s: %s does not reach the end".formatted(Check.BLOCKED_READER, reader));
+            }
+        }
+    }
+
+    private void expect(Check check, boolean isKept, Supplier<String> otherwise) {
+        if (!isKept && !mayLoseWrites) {
+            time.fail(check + ": " + otherwise.get());
+        }
+    }
+}
