@@ -48,6 +48,7 @@ sealed interface TransactionRecord
     /** All participants have stored their markers. */
     record Finished(long number) implements TransactionRecord {}
 
+    /** Completes a snapshot. A later one only stores that numbers have been used. */
     record SnapshotEnd(long lastNumber) implements TransactionRecord {}
 
     static Buffer encode(List<TransactionRecord> changes) {

@@ -260,7 +260,10 @@ final class TransactionRules {
 
     /** An odd factor scatters the numbers among the random ids of other producers. */
     private long newProducerId() {
-        return Math.floorMod(nextNumber() * 0x9e3779b97f4a7c15L, ProducerEpoch.ID_END);
+        long number = nextNumber();
+        // The next term must not draw this number again, even if its clock is behind.
+        change(new TransactionRecord.SnapshotEnd(number));
+        return Math.floorMod(number * 0x9e3779b97f4a7c15L, ProducerEpoch.ID_END);
     }
 
     private Holder holderOf(TransactionalProducer producer) {
