@@ -40,8 +40,8 @@ final class PeerConnections implements PeerTransport {
 
     @Override
     public <T> Future<T> inOrder(
-            NodeMetadata node, String topic, Function<Connection, Future<T>> calls) {
-        return calls.apply(forRequests(node, topic, Lane.PARTITION));
+            NodeMetadata node, String topic, Lane lane, Function<Connection, Future<T>> calls) {
+        return calls.apply(forRequests(node, topic, lane));
     }
 
     @Override

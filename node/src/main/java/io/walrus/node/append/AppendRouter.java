@@ -14,6 +14,7 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.participant.Participants;
 import io.walrus.node.peer.ForwardedAppend;
+import io.walrus.node.peer.Lane;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.storage.AppendOutcome;
@@ -372,6 +373,7 @@ public final class AppendRouter {
                 return peers.forward(
                         node,
                         topic,
+                        Lane.ENLISTING,
                         request.payloads(),
                         true,
                         (ahead, records) ->

@@ -47,7 +47,7 @@ public enum Lane {
             case READGEN, DUMPX, LOADX, PAUSE, TXOPEN -> DIRECT;
             case TXMARK -> MARKER;
             case TXCALL -> TRANSACTION;
-            case TXACK -> ENLISTING;
+            case TXACK, TXAPPEND -> ENLISTING;
             case WAIT -> ((Command.Wait) command).isAtSharedCursor() ? PARTITION : DIRECT;
             case EXCESS -> RETENTION;
             default -> command instanceof GroupCommand ? GROUP : PARTITION;

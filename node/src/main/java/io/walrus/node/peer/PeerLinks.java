@@ -202,6 +202,7 @@ public final class PeerLinks {
         return forward(
                 node,
                 segment.topic(),
+                Lane.PARTITION,
                 payloads,
                 isAtomic,
                 (ahead, entries) ->
@@ -228,6 +229,7 @@ public final class PeerLinks {
         return forward(
                 node,
                 segment.topic(),
+                Lane.PARTITION,
                 payloads,
                 isAtomic,
                 (ahead, entries) -> {
@@ -260,6 +262,7 @@ public final class PeerLinks {
         return forward(
                 node,
                 segment.topic(),
+                Lane.PARTITION,
                 records,
                 isAtomic,
                 (ahead, entries) ->
@@ -291,13 +294,14 @@ public final class PeerLinks {
     public Future<ForwardedAppend> forward(
             NodeMetadata node,
             String topic,
+            Lane lane,
             List<ByteBuffer> payloads,
             boolean isAtomic,
             Wording wording) {
         forwardedEntries.add(payloads.size());
         var entries = new ArrayList<Buffer>(payloads.size());
         payloads.forEach(payload -> entries.add(buffer(payload)));
-        return pool.inOrder(node, topic, client -> send(client, entries, isAtomic, wording));
+        return pool.inOrder(node, topic, lane, client -> send(client, entries, isAtomic, wording));
     }
 
     private static Future<ForwardedAppend> send(

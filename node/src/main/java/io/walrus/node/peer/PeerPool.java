@@ -53,7 +53,7 @@ final class PeerPool implements PeerTransport {
      */
     private record Line(Peer peer, Optional<Thread> loop, int index) {}
 
-    private record Destination(Peer peer, String topic) {}
+    private record Destination(Peer peer, String topic, Lane lane) {}
 
     /** The number of calls in flight, all of them on one connection. */
     private record Busy(WalrusClient client, int calls) {}
@@ -102,14 +102,14 @@ final class PeerPool implements PeerTransport {
      */
     @Override
     public <T> Future<T> inOrder(
-            NodeMetadata node, String topic, Function<Connection, Future<T>> call) {
-        var there = new Destination(Peer.of(node), topic);
+            NodeMetadata node, String topic, Lane lane, Function<Connection, Future<T>> call) {
+        var there = new Destination(Peer.of(node), topic, lane);
         Busy taken =
                 busy.compute(
                         there,
                         (name, before) ->
                                 before == null
-                                        ? new Busy(client(there.peer(), topic, Lane.PARTITION), 1)
+                                        ? new Busy(client(there.peer(), topic, lane), 1)
                                         : new Busy(before.client(), before.calls() + 1));
         return call.apply(taken.client()::send).onComplete(ended -> ended(there));
     }

@@ -31,7 +31,8 @@ public interface PeerTransport {
     Connection forReplicas(NodeMetadata node, String topic, boolean isUrgent);
 
     /** Runs appends on the connection that the topic's earlier ones in flight use. */
-    <T> Future<T> inOrder(NodeMetadata node, String topic, Function<Connection, Future<T>> calls);
+    <T> Future<T> inOrder(
+            NodeMetadata node, String topic, Lane lane, Function<Connection, Future<T>> calls);
 
     /** Sends a WAIT on a connection of its own; completes with true if there is an entry. */
     Future<Boolean> waitAt(NodeMetadata node, Command.Wait wait);
