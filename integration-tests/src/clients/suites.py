@@ -207,7 +207,7 @@ class Librdkafka(Suite):
     exclusive_tests = ("0005", "0011", "0033", "0038", "0045", "0127")
     share_groups = False
     # A failed subtest ends its test, so the subtests of these run one by one.
-    SPLIT = ("0081", "0113", "0137")
+    SPLIT = ("0081", "0103", "0113", "0137")
 
     def __init__(self, protocol: str = "classic", scenario: str = "default", segment_entries: int | None = None):
         super().__init__()
