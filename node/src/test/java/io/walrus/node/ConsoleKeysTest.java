@@ -156,6 +156,7 @@ class ConsoleKeysTest {
                         "Groups",
                         "Kafka groups",
                         "Cursors",
+                        "Transactions",
                         "Segments",
                         "help-open",
                         "search",
