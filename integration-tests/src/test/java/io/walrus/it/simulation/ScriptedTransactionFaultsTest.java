@@ -172,6 +172,10 @@ final class ScriptedTransactionFaultsTest {
         run(
                 test -> {
                     test.cluster.machines.forEach(machine -> machine.setClockError(-3_600_000));
+                    // A running node would notice the jump and ignore it.
+                    test.cluster.machines.forEach(Machine::kill);
+                    test.cluster.machines.forEach(Machine::start);
+                    test.heal();
                     String state = TransactionScript.stateTopicOf(test.id);
                     List<String> ids =
                             IntStream.range(0, 100)
@@ -179,7 +183,6 @@ final class ScriptedTransactionFaultsTest {
                                     .filter(id -> TransactionScript.stateTopicOf(id).equals(state))
                                     .limit(6)
                                     .toList();
-                    test.roll(state);
                     for (String id : ids.subList(0, 3)) {
                         test.clients.insist(new TransactionCommand.Init(id, 1_000));
                     }
