@@ -82,6 +82,9 @@ record RestoredTopics(SortedMap<String, String> names, boolean keepsAll) {
                             .orElseGet(() -> newName(part));
             JsonObject snapshot =
                     part.snapshot().copy().put("name", name).put("id", ids.get(part.id()));
+            if (!part.isInternal() && !part.topic().equals(names.get(part.topic()))) {
+                snapshot.put("renamed", true);
+            }
             if (keepsAll && !part.isInternal()) {
                 snapshot.getJsonObject("settings").put("retention", Retention.EVERYTHING.word());
             }

@@ -334,11 +334,7 @@ final class ScriptedTransactionBackupsTest {
                     assertThat(restore(clients, dir, 1, COPIES)).isEqualTo(DONE);
                     assertThat(values(clients, "copy")).containsExactly("a", "b", "plain");
 
-                    // The copy remembers the sequence numbers of the original.
-                    Buffer later = RecordFormat.encode(TopicRecord.of("key", "later"));
-                    clients.insist(
-                            new TransactionCommand.AppendRecords(
-                                    "copy", 0, open.epoch(), true, 2, List.of(later)));
+                    open.append("copy", "later");
                     clients.insist(new Command.Roll("copy"));
                     open.commit();
                     time.runFor(500);

@@ -19,6 +19,8 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TrimPoint;
 import io.walrus.node.append.PartitionTransactions.Cut;
+import io.walrus.node.storage.ProducerHistory;
+import io.walrus.node.storage.ProducerHistoryFormat;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Retention;
@@ -189,16 +191,27 @@ final class PartitionSnapshot {
                                         new TrimPoint(
                                                 trim.getLong("topic_offset"),
                                                 place(trim, List.of()))),
-                Optional.ofNullable(json.getJsonObject("producers"))
-                        .map(
-                                producers ->
-                                        new ProducerCheckpoint(
-                                                producers.getInteger("segment"),
-                                                producers.getString("base64"))),
+                producersIn(json, segments),
                 Optional.ofNullable(json.getJsonObject("compaction"))
                         .map(passes -> compactionIn(passes, nowMillis)),
                 Optional.ofNullable(json.getJsonObject("transactions"))
                         .map(known -> checkpointIn(known, segments)));
+    }
+
+    /** A producer numbers its records from 0 in a renamed copy, and they are not duplicates. */
+    private static Optional<ProducerCheckpoint> producersIn(
+            JsonObject json, List<SegmentMetadata> segments) {
+        int lastSealed = segments.get(segments.size() - 1).number() - 1;
+        if (json.getBoolean("renamed", false) && lastSealed > 0) {
+            return Optional.of(
+                    ProducerCheckpoint.of(
+                            lastSealed, ProducerHistoryFormat.encode(ProducerHistory.NONE)));
+        }
+        return Optional.ofNullable(json.getJsonObject("producers"))
+                .map(
+                        known ->
+                                new ProducerCheckpoint(
+                                        known.getInteger("segment"), known.getString("base64")));
     }
 
     /** Covers every segment but the open one, whether that is new or was empty in the backup. */
