@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -119,7 +120,7 @@ final class TransactionPool {
     /** Aborts the transactions that have not begun to commit, so that they block no reader. */
     void close() {
         isClosed = true;
-        for (OpenTransaction transaction : open) {
+        for (OpenTransaction transaction : List.copyOf(open)) {
             if (open.remove(transaction)) {
                 transaction.abandon(closed());
             }

@@ -187,8 +187,8 @@ brokers.start(options.baseline.isEmpty());
             if (isMeasured) {
                 String note = ", of " + micros.getTotalCount() + " commits";
                 report(brokers, Measure.TXN_COMMITS, workload, rate, "");
-                report(brokers, Measure.TXN_P50, workload, micros.getValueAtPercentile(50), note);
-                report(brokers, Measure.TXN_P99, workload, micros.getValueAtPercentile(99), note);
+                report(brokers, Measure.TXN_P50, workload, (double) micros.getValueAtPercentile(50), note);
+                report(brokers, Measure.TXN_P99, workload, (double) micros.getValueAtPercentile(99), note);
             }
         }
         brokers.deleteTopic(topic);

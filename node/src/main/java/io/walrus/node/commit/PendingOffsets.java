@@ -17,16 +17,16 @@ import java.util.Set;
 final class PendingOffsets {
 
     /** What an offset is committed for. */
-    record Key(String group, Partition partition) {
-        static Key of(CommittedOffset offset) {
-            return new Key(offset.group(), offset.partition());
+    record OffsetKey(String group, Partition partition) {
+        static OffsetKey of(CommittedOffset offset) {
+            return new OffsetKey(offset.group(), offset.partition());
         }
     }
 
     /** By transaction, in the order in which they were sent. */
-    private final Map<Key, Map<Long, CommittedOffset>> byKey = new LinkedHashMap<>();
+    private final Map<OffsetKey, Map<Long, CommittedOffset>> byKey = new LinkedHashMap<>();
 
-    private final Map<Long, Set<Key>> byTransaction = new LinkedHashMap<>();
+    private final Map<Long, Set<OffsetKey>> byTransaction = new LinkedHashMap<>();
     private long bytes;
 
     /** Follows one record of the log, and returns the pending offsets that it commits. */
@@ -37,14 +37,14 @@ final class PendingOffsets {
         if (record instanceof StateRecord.Pending pending) {
             add(pending.transaction(), pending.offset());
         } else if (record instanceof CommittedOffset offset && !byKey.isEmpty()) {
-            Key key = Key.of(offset);
+            OffsetKey key = OffsetKey.of(offset);
             transactionsAt(key).forEach(overtaken -> remove(overtaken, key));
         }
         return List.of();
     }
 
     private void add(long transaction, CommittedOffset offset) {
-        Key key = Key.of(offset);
+        OffsetKey key = OffsetKey.of(offset);
         remove(transaction, key);
         byKey.computeIfAbsent(key, absent -> new LinkedHashMap<>()).put(transaction, offset);
         byTransaction.computeIfAbsent(transaction, absent -> new LinkedHashSet<>()).add(key);
@@ -54,7 +54,7 @@ final class PendingOffsets {
     private List<CommittedOffset> end(StateRecord.Ended ended) {
         long transaction = ended.transaction();
         var committed = new ArrayList<CommittedOffset>();
-        for (Key key : List.copyOf(byTransaction.getOrDefault(transaction, Set.of()))) {
+        for (OffsetKey key : List.copyOf(byTransaction.getOrDefault(transaction, Set.of()))) {
             if (ended.commits()) {
                 transactionsAt(key).stream()
                         .takeWhile(other -> other != transaction)
@@ -66,7 +66,7 @@ final class PendingOffsets {
         return committed;
     }
 
-    private void remove(long transaction, Key key) {
+    private void remove(long transaction, OffsetKey key) {
         bytes -= find(transaction, key).map(OffsetsState::bytesOf).orElse(0L);
         byKey.computeIfPresent(
                 key, (same, all) -> all.remove(transaction) != null && all.isEmpty() ? null : all);
@@ -74,15 +74,15 @@ final class PendingOffsets {
                 transaction, (same, all) -> all.remove(key) && all.isEmpty() ? null : all);
     }
 
-    private Optional<CommittedOffset> find(long transaction, Key key) {
+    private Optional<CommittedOffset> find(long transaction, OffsetKey key) {
         return Optional.ofNullable(byKey.get(key)).map(all -> all.get(transaction));
     }
 
-    private List<Long> transactionsAt(Key key) {
+    private List<Long> transactionsAt(OffsetKey key) {
         return List.copyOf(byKey.getOrDefault(key, Map.of()).keySet());
     }
 
-    boolean contains(Key key) {
+    boolean contains(OffsetKey key) {
         return byKey.containsKey(key);
     }
 

@@ -4,7 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.commit.PendingOffsets.Key;
+import io.walrus.node.commit.PendingOffsets.OffsetKey;
 import io.walrus.node.coordinator.Coordinator;
 import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.participant.Enlistments;
@@ -44,7 +44,7 @@ public final class StoredOffsets implements Coordinator {
     /**
      * What markers have committed since {@link #takeCommitted}; at most one for each stored offset.
      */
-    private final Map<Key, CommittedOffset> untaken = new LinkedHashMap<>();
+    private final Map<OffsetKey, CommittedOffset> untaken = new LinkedHashMap<>();
 
     private CompletionStage<Void> applied = CompletableFuture.completedStage(null);
 
@@ -134,9 +134,9 @@ public final class StoredOffsets implements Coordinator {
     private synchronized CompletionStage<Void> queue(List<StateRecord> wanted) {
         List<StateRecord> change = wanted.stream().filter(record -> !isOutdated(record)).toList();
         for (StateRecord record : change) {
-            pending.apply(record).forEach(offset -> untaken.put(Key.of(offset), offset));
+            pending.apply(record).forEach(offset -> untaken.put(OffsetKey.of(offset), offset));
             if (record instanceof CommittedOffset offset) {
-                untaken.remove(Key.of(offset));
+                untaken.remove(OffsetKey.of(offset));
             }
         }
         CompletionStage<Void> stored = log.addAll(StateFormat.encode(change));
@@ -148,7 +148,7 @@ public final class StoredOffsets implements Coordinator {
     /** The expiry of an old offset must not remove the one that a marker has just committed. */
     private boolean isOutdated(StateRecord record) {
         return record instanceof StateRecord.OffsetRemoved removed
-                && untaken.containsKey(new Key(removed.group(), removed.partition()));
+                && untaken.containsKey(new OffsetKey(removed.group(), removed.partition()));
     }
 
     private CompletionStage<Void> flushed(CompletionStage<Void> queued) {
@@ -169,7 +169,7 @@ public final class StoredOffsets implements Coordinator {
 
     /** Returns whether no transaction can change an offset, or has since {@link #takeCommitted}. */
     public synchronized boolean isStable(String group, Partition partition) {
-        var key = new Key(group, partition);
+        var key = new OffsetKey(group, partition);
         return !pending.contains(key) && !untaken.containsKey(key);
     }
 

@@ -1,5 +1,7 @@
 /**
- * The coordinators of transactions, and the interface through which both protocols reach them. This
- * package is internal.
+ * The coordinators of transactions, which fence producers, store each decision and send its
+ * markers. Both protocols reach them through {@link io.walrus.node.transaction.Transactions}.
+ *
+ * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.transaction;
