@@ -103,8 +103,7 @@ final class Brokers implements AutoCloseable {
     void start(boolean usesClassArchive) throws IOException, InterruptedException {
         for (int node = 0; node < nodes; node++) {
             Path data = Files.createDirectories(dir.resolve("node" + node));
-            ProcessBuilder command =
-                    kind == Kind.KAFKA ? kafka(node, data) : walrus(node, data);
+            ProcessBuilder command = kind == Kind.KAFKA ? kafka(node, data) : walrus(node, data);
             command.environment()
                     .put("XDG_CACHE_HOME", usesClassArchive ? cacheDir().toString() : "/dev/null");
             processes.add(
@@ -165,7 +164,10 @@ final class Brokers implements AutoCloseable {
     }
 
     private ProcessBuilder walrus(int node, Path data) {
-        Path launcher = kind == Kind.BASELINE ? Path.of(options.baseline, "node/target/walrus") : WalrusJar.path().resolveSibling("walrus");
+        Path launcher =
+                kind == Kind.BASELINE
+                        ? Path.of(options.baseline, "node/target/walrus")
+                        : WalrusJar.path().resolveSibling("walrus");
         List<String> command =
                 new ArrayList<>(
                         List.of(

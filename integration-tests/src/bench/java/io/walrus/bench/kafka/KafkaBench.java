@@ -138,7 +138,7 @@ public final class KafkaBench {
                 Brokers brokers = new Brokers(system, nodes, isDurable, options);
                 clusters.add(brokers);
                 // The launcher would create the archive of a second jar during the runs.
-brokers.start(options.baseline.isEmpty());
+                brokers.start(options.baseline.isEmpty());
                 warmUp(brokers, workloads);
             }
             for (int round = 0; round < options.rounds; round++) {
@@ -169,7 +169,8 @@ brokers.start(options.baseline.isEmpty());
         }
     }
 
-    private void runWorkload(Brokers brokers, Workload workload, boolean isMeasured) throws Exception {
+    private void runWorkload(Brokers brokers, Workload workload, boolean isMeasured)
+            throws Exception {
         List<Measure> small = List.of(Measure.TXN_COMMITS, Measure.TXN_P50, Measure.TXN_P99);
         if (workloads(row -> small.contains(row.measure())).contains(workload)) {
             commitSmallTransactions(brokers, workload, isMeasured);
@@ -179,7 +180,8 @@ brokers.start(options.baseline.isEmpty());
         }
     }
 
-    private void commitSmallTransactions(Brokers brokers, Workload workload, boolean isMeasured) throws Exception {
+    private void commitSmallTransactions(Brokers brokers, Workload workload, boolean isMeasured)
+            throws Exception {
         String topic = brokers.createTopic(workload.partitions(), Map.of());
         try (Transactions transactions = new Transactions(brokers, topic, options)) {
             Histogram micros = transactions.visibilityMicros();
@@ -187,8 +189,18 @@ brokers.start(options.baseline.isEmpty());
             if (isMeasured) {
                 String note = ", of " + micros.getTotalCount() + " commits";
                 report(brokers, Measure.TXN_COMMITS, workload, rate, "");
-                report(brokers, Measure.TXN_P50, workload, (double) micros.getValueAtPercentile(50), note);
-                report(brokers, Measure.TXN_P99, workload, (double) micros.getValueAtPercentile(99), note);
+                report(
+                        brokers,
+                        Measure.TXN_P50,
+                        workload,
+                        (double) micros.getValueAtPercentile(50),
+                        note);
+                report(
+                        brokers,
+                        Measure.TXN_P99,
+                        workload,
+                        (double) micros.getValueAtPercentile(99),
+                        note);
             }
         }
         brokers.deleteTopic(topic);
@@ -231,12 +243,21 @@ brokers.start(options.baseline.isEmpty());
         }
     }
 
-    private double produceInTransactions(Brokers brokers, Workload workload, long records) throws Exception {
+    private double produceInTransactions(Brokers brokers, Workload workload, long records)
+            throws Exception {
         String topic = brokers.createTopic(workload.partitions(), Map.of());
-        double rate = tools.produce(brokers, topic, workload.codec(), records, "--transaction-duration-ms", "100");
+        double rate =
+                tools.produce(
+                        brokers,
+                        topic,
+                        workload.codec(),
+                        records,
+                        "--transaction-duration-ms",
+                        "100");
         long offsets = brokers.recordCount(topic, workload.partitions());
         if (offsets < records) {
-            throw new IOException("expected at least " + records + " offsets in " + topic + ", got " + offsets);
+            throw new IOException(
+                    "expected at least " + records + " offsets in " + topic + ", got " + offsets);
         }
         brokers.deleteTopic(topic);
         return rate;

@@ -119,12 +119,18 @@ final class KafkaOptions {
                         "no row matches '" + pattern + "'; --list prints the rows");
             }
         }
-        List<KafkaRow> selected = all.stream()
-                .filter(row -> rowPatterns.stream().anyMatch(pattern -> matches(pattern, row)))
-                .toList();
+        List<KafkaRow> selected =
+                all.stream()
+                        .filter(
+                                row ->
+                                        rowPatterns.stream()
+                                                .anyMatch(pattern -> matches(pattern, row)))
+                        .toList();
         for (KafkaRow row : selected) {
-            if (!baseline.isEmpty() && (row.measure().needsNewServers() || row.measure().isOfSealedData())) {
-                throw new IllegalArgumentException("--baseline cannot measure " + row.name() + "; select others with --rows");
+            if (!baseline.isEmpty()
+                    && (row.measure().needsNewServers() || row.measure().isOfSealedData())) {
+                throw new IllegalArgumentException(
+                        "--baseline cannot measure " + row.name() + "; select others with --rows");
             }
         }
         return selected;

@@ -118,6 +118,6 @@ record KafkaRow(Measure measure, Workload workload) {
                 workload.nodes(),
                 workload.partitions(),
                 workload.codec(),
- workload.isDurable() ? "durable" : "no-sync");
+                workload.isDurable() ? "durable" : "no-sync");
     }
 }

@@ -74,7 +74,8 @@ final class PerfTools {
     }
 
     /** Produces the records and returns the rate per second. The flags go to the tool. */
-    double produce(Brokers brokers, String topic, String codec, long records, String... flags) throws Exception {
+    double produce(Brokers brokers, String topic, String codec, long records, String... flags)
+            throws Exception {
         List<String> arguments =
                 new ArrayList<>(
                         List.of(

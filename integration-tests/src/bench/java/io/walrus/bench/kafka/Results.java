@@ -26,15 +26,15 @@ final class Results {
     }
 
     boolean reachesAllTargets() {
-        return rows.stream()
-                .allMatch(row -> !hasTarget(row) || reachesTarget(row));
+        return rows.stream().allMatch(row -> !hasTarget(row) || reachesTarget(row));
     }
 
     /** Returns a Markdown table of medians, each with its minimum and maximum. */
     String table() {
         StringBuilder table =
                 new StringBuilder(
-                        "| Row | Unit | Walrus | %1$s | Walrus ÷ %1$s | Target |\n|---|---|---:|---:|---:|---|\n".formatted(reference == Brokers.Kind.KAFKA ? "Kafka" : "Baseline"));
+                        "| Row | Unit | Walrus | %1$s | Walrus ÷ %1$s | Target |\n|---|---|---:|---:|---:|---|\n"
+                                .formatted(reference == Brokers.Kind.KAFKA ? "Kafka" : "Baseline"));
         for (KafkaRow row : rows) {
             String format = row.measure() == KafkaRow.Measure.DISK ? "%.1f" : "%,.0f";
             table.append(

@@ -42,7 +42,11 @@ final class Transactions implements AutoCloseable {
                         new ByteArraySerializer());
         consumer =
                 new KafkaConsumer<>(
-                        config(brokers, "isolation.level", "read_committed", options.consumerProperties),
+                        config(
+                                brokers,
+                                "isolation.level",
+                                "read_committed",
+                                options.consumerProperties),
                         new ByteArrayDeserializer(),
                         new ByteArrayDeserializer());
         TopicPartition partition = new TopicPartition(topic, 0);
@@ -105,7 +109,8 @@ final class Transactions implements AutoCloseable {
             count += consumer.poll(READ_TIMEOUT).count();
         }
         if (count != expected) {
-            throw new IllegalStateException("expected " + expected + " committed records, got " + count);
+            throw new IllegalStateException(
+                    "expected " + expected + " committed records, got " + count);
         }
     }
 

@@ -28,7 +28,8 @@
  *       the row names more. It runs from setting {@code cleanup.policy} until the last sealed
  *       segment is compacted, and then checks that each key has one record.
  *   <li>{@code p99} appends one record at a time to another topic, 2,000 times per second, first
- *       without and then throughout a rewrite: the compression of 160 MB, or the compaction of 2.5 million records.
+ *       without and then throughout a rewrite: the compression of 160 MB, or the compaction of 2.5
+ *       million records.
  * </ul>
  *
  * <p>Each server has {@code -Xmx1g} and otherwise the JVM options of its own start script. Kafka
