@@ -106,6 +106,10 @@ final class TransactionWorkload {
                                     new Command.Append(TASKS, Buffer.buffer(String.valueOf(task))));
             tasks.add(new CursorPosition(at.segment(), at.offset()));
         }
+        createGroup();
+    }
+
+    private void createGroup() {
         clients.insist(new GroupCommand.Set(TASKS, GROUP, 1, 0, 0, TASKS + "-dead"));
     }
 
@@ -182,6 +186,10 @@ final class TransactionWorkload {
             readers.finish(
                     last.orElseThrow(
                             () -> new AssertionError(readers.partition + " accepts no append")));
+        }
+        if (clients.cluster.setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS) {
+            // A power cut may have taken the group's whole state.
+            createGroup();
         }
         Set<String> consumed = new TreeSet<>(inputs(GROUP, TASK_COUNT));
         checker.awaitEnd("the group of " + TASKS, () -> drainTasks(consumed));
