@@ -19,6 +19,9 @@ final class TransactionRequests implements RetryPolicy.Timer {
     /** More than a TXAPPEND with the longest names needs besides its records. */
     private static final int HEAD_BYTES = 8 << 10;
 
+    /** The next epoch, and whether an earlier outcome has yet to reach one of its participants. */
+    record Epoch(TransactionalProducer producer, boolean isPending) {}
+
     final VerbClient client;
     final Context eventLoop;
 
@@ -49,7 +52,7 @@ final class TransactionRequests implements RetryPolicy.Timer {
         return RetryPolicy.REPEATABLE.retry(this, request);
     }
 
-    Future<TransactionalProducer> init(String id, int timeoutMillis) {
+    Future<Epoch> init(String id, int timeoutMillis) {
         var init = new TransactionCommand.Init(id, timeoutMillis);
         return nextEpoch(init)
                 .recover(
@@ -66,28 +69,45 @@ final class TransactionRequests implements RetryPolicy.Timer {
                                                 : failure));
     }
 
-    Future<TransactionalProducer> end(TransactionalProducer producer, boolean commits) {
+    Future<Epoch> end(TransactionalProducer producer, boolean commits) {
         return nextEpoch(new TransactionCommand.End(producer, commits));
     }
 
-    private Future<TransactionalProducer> nextEpoch(TransactionCommand.WithId command) {
-        return retried(() -> send(command))
-                .map(
-                        reply -> {
-                            try {
-                                var json = new JsonObject(((Reply.Json) reply).text());
-                                return new TransactionalProducer(
-                                        command.id(),
-                                        json.getLong("producer"),
-                                        json.getInteger("epoch"));
-                            } catch (RuntimeException malformed) {
-                                throw WalrusClientException.sent(
-                                        WalrusClientException.Kind.MALFORMED,
-                                        command,
-                                        "expected a producer and an epoch, got " + reply,
-                                        malformed);
-                            }
-                        });
+    /** Like {@link #end}, but repeats the request until all participants have the outcome. */
+    Future<Epoch> finish(TransactionalProducer producer, boolean commits) {
+        var end = new TransactionCommand.End(producer, commits);
+        return retried(() -> send(end).map(reply -> requireFinished(end, epochIn(end, reply))));
+    }
+
+    private static Epoch requireFinished(Command end, Epoch next) {
+        if (next.isPending()) {
+            throw WalrusClientException.refused(
+                    end,
+                    new Reply.Err(
+                            ErrorCode.NO_LEADER,
+                            "the previous transaction is still waiting for one of its participants; try again"));
+        }
+        return next;
+    }
+
+    private Future<Epoch> nextEpoch(TransactionCommand.WithId command) {
+        return retried(() -> send(command)).map(reply -> epochIn(command, reply));
+    }
+
+    private static Epoch epochIn(TransactionCommand.WithId command, Reply reply) {
+        try {
+            var json = new JsonObject(((Reply.Json) reply).text());
+            return new Epoch(
+                    new TransactionalProducer(
+                            command.id(), json.getLong("producer"), json.getInteger("epoch")),
+                    json.getBoolean("pending", false));
+        } catch (RuntimeException malformed) {
+            throw WalrusClientException.sent(
+                    WalrusClientException.Kind.MALFORMED,
+                    command,
+                    "expected a producer and an epoch, got " + reply,
+                    malformed);
+        }
     }
 
     @Override

@@ -24,7 +24,10 @@ final class TransactionSession {
     private int timeoutMillis;
     private @Nullable TransactionalProducer producer;
 
-    /** Whether the coordinator may have left the producer's epoch, or have changes in it. */
+    /**
+     * Whether the coordinator may have left the producer's epoch, have changes in it, or have yet
+     * to move a cursor that the next transaction may read.
+     */
     private boolean isInDoubt;
 
     private long confirmedNanos;
@@ -67,11 +70,11 @@ final class TransactionSession {
      */
     private Future<TransactionalProducer> resume(TransactionalProducer last) {
         return noted(
-                requests.end(last, false)
+                requests.finish(last, false)
                         .recover(
                                 failure -> {
                                     if (hasCode(failure, ErrorCode.BAD_REQUEST)) {
-                                        return requests.end(last, true);
+                                        return requests.finish(last, true);
                                     }
                                     return hasCode(failure, ErrorCode.FORGOTTEN)
                                             ? requests.init(id, timeoutMillis)
@@ -98,16 +101,19 @@ final class TransactionSession {
         return noted(requests.end(Objects.requireNonNull(producer), commits));
     }
 
-    private Future<TransactionalProducer> noted(Future<TransactionalProducer> next) {
+    private Future<TransactionalProducer> noted(Future<TransactionRequests.Epoch> next) {
         return next.andThen(
-                answer -> {
-                    isInDoubt = answer.failed();
-                    if (answer.succeeded()) {
-                        producer = answer.result();
-                        confirmedNanos = requests.nanoTime();
-                    } else if (!isAnonymous && hasCode(answer.cause(), ErrorCode.FENCED)) {
-                        fenced = answer.cause();
-                    }
-                });
+                        answer -> {
+                            isInDoubt =
+                                    answer.failed()
+                                            || (!isAnonymous && answer.result().isPending());
+                            if (answer.succeeded()) {
+                                producer = answer.result().producer();
+                                confirmedNanos = requests.nanoTime();
+                            } else if (!isAnonymous && hasCode(answer.cause(), ErrorCode.FENCED)) {
+                                fenced = answer.cause();
+                            }
+                        })
+                .map(TransactionRequests.Epoch::producer);
     }
 }

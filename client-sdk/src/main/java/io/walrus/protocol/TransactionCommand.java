@@ -80,7 +80,8 @@ public interface TransactionCommand extends Command.OfTransactions {
 
     /**
      * Commits or aborts the open transaction. The reply is like that of {@link Init}, for the next
-     * transaction. A repeated request gets the same outcome.
+     * transaction. Its {@code pending} is true if an outcome of the id has yet to reach a
+     * participant. A repeated request gets the same outcome.
      *
      * <p>Only {@code ABORTED} and {@code FENCED} prove that the transaction was not committed.
      */

@@ -26,6 +26,7 @@ final class TransactionPoolTest implements CommandTransport {
     private final Vertx vertx = Vertx.vertx();
     private final List<Command> sent = new CopyOnWriteArrayList<>();
     private final AtomicLong nanos = new AtomicLong();
+    private volatile int pendingUpTo;
     private final TransactionOptions anonymous = new TransactionOptions();
     private final TransactionOptions named = new TransactionOptions().setTransactionalId("id");
     private final TransactionPool pool =
@@ -91,6 +92,17 @@ final class TransactionPoolTest implements CommandTransport {
     }
 
     @Test
+    void nextTransactionOfAnIdStartsOnlyAfterItsCursorHasMoved() {
+        pendingUpTo = 5;
+        await(pool.run(named, tx -> tx.commitCursor("t", "c", new Place(1, 1))));
+        assertThat(sent).hasSize(3);
+
+        int sentBefore = await(pool.run(named, tx -> Future.succeededFuture(sent.size())));
+
+        assertThat(sentBefore).isEqualTo(6);
+    }
+
+    @Test
     void idKeepsItsTimeout() {
         await(empty(named));
         assertThat(failureOf(empty(new TransactionOptions(named.toJson()).setTimeoutMillis(5_000))))
@@ -124,7 +136,15 @@ final class TransactionPoolTest implements CommandTransport {
                 command.verb() == Verb.TXAPPEND
                         ? new Reply.Place(1, 0)
                         : new Reply.Json(
-                                JsonObject.of("producer", 1, "epoch", sent.size()).encode()));
+                                JsonObject.of(
+                                                "producer",
+                                                1,
+                                                "epoch",
+                                                sent.size(),
+                                                "pending",
+                                                command.verb() == Verb.TXEND
+                                                        && sent.size() <= pendingUpTo)
+                                        .encode()));
     }
 
     @Override

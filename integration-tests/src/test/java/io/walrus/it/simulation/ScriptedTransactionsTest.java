@@ -118,6 +118,29 @@ class ScriptedTransactionsTest {
     }
 
     @Test
+    void commitIsPendingWhileAParticipantIsDown() {
+        run(
+                script -> {
+                    var producer = new ScriptedProducer(script, "id");
+                    script.clients.insist(new Command.Replicas(TOPIC, 1));
+                    script.append(List.of("plain"));
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    producer.append(TOPIC, "a");
+                    var commit = new TransactionCommand.End(producer.epoch(), true);
+                    Machine only = script.replicas().get(0);
+                    only.kill();
+                    time.runFor(5_000);
+                    assertThat(((Reply.Json) script.clients.insist(commit)).text())
+                            .contains("\"pending\":true");
+                    only.start();
+                    time.runFor(10_000);
+                    assertThat(((Reply.Json) script.clients.insist(commit)).text())
+                            .contains("\"pending\":false");
+                    assertReads(script, "plain", "a");
+                });
+    }
+
+    @Test
     void transactionThatItsCoordinatorHasLostIsAborted() {
         run(
                 script -> {

@@ -53,7 +53,7 @@ public final class TransactionHandlers {
     Future<Reply> init(TransactionCommand.Init init) {
         return transactions
                 .init(init.id(), init.timeoutMillis(), null)
-                .map(TransactionHandlers::replyOf);
+                .map(first -> replyOf(first, false));
     }
 
     Future<Reply> end(TransactionCommand.End end) {
@@ -66,8 +66,10 @@ public final class TransactionHandlers {
                                                 MARKERS_MILLIS_MAX,
                                                 transactions.awaitMarkers(end.id()),
                                                 TimeoutException::new)
-                                        .otherwiseEmpty()
-                                        .map(replyOf(next)));
+                                        .transform(
+                                                markers ->
+                                                        Future.succeededFuture(
+                                                                replyOf(next, markers.failed()))));
     }
 
     /** Everything that could refuse the move is checked now, since the commit cannot fail. */
@@ -116,9 +118,15 @@ public final class TransactionHandlers {
         return partitions.unfinishedIn(topic, wanted.segment());
     }
 
-    private static Reply replyOf(TransactionalProducer producer) {
+    private static Reply replyOf(TransactionalProducer producer, boolean isPending) {
         return new Reply.Json(
-                JsonObject.of("producer", producer.producerId(), "epoch", producer.epoch())
+                JsonObject.of(
+                                "producer",
+                                producer.producerId(),
+                                "epoch",
+                                producer.epoch(),
+                                "pending",
+                                isPending)
                         .encode());
     }
 }
