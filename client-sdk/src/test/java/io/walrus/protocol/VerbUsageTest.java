@@ -34,6 +34,9 @@ class VerbUsageTest {
             case "records" -> row(RecordFormat.encode(TopicRecord.of("key", "value")));
             case "receipts" -> row(new Receipt(2, 7, 1).write());
             case "count", "reach" -> Wire.latin("1");
+            case "mode" -> Wire.latin("join");
+            case "outcome" -> Wire.latin("commit");
+            case "by" -> Wire.latin("id");
             case "how" -> Wire.latin("safe");
             case "rule" -> Wire.latin("at-least-once");
             case "settings" -> Wire.latin("segment.ms=3");

@@ -238,4 +238,15 @@ final class Backups implements AutoCloseable {
             throw new UncheckedIOException(failure);
         }
     }
+
+    /** Copies a backup with one snapshot and one pack from the test resources. */
+    static void copyGolden(String backup, Path target) throws IOException {
+        for (String name :
+                List.of("manifest.jsonl", "snapshots/00000001.jsonl", "packs/00000001.pack")) {
+            Files.createDirectories(target.resolve(name).getParent());
+            try (var in = Backups.class.getResourceAsStream("/data/" + backup + "/" + name)) {
+                Files.copy(Objects.requireNonNull(in), target.resolve(name));
+            }
+        }
+    }
 }

@@ -20,13 +20,11 @@ import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -243,12 +241,7 @@ final class ScriptedCompactedBackupsTest {
     @Test
     void goldenBackupNeedsTheUpgradeAndIsWrittenAgainUnchanged(@TempDir Path golden)
             throws IOException {
-        for (String name : List.of("manifest.jsonl", "snapshots/00000001.jsonl", PACK)) {
-            Files.createDirectories(golden.resolve(name).getParent());
-            try (var in = getClass().getResourceAsStream("/data/compacted-backup/" + name)) {
-                Files.copy(Objects.requireNonNull(in), golden.resolve(name));
-            }
-        }
+        Backups.copyGolden("compacted-backup", golden);
         Script.run(
                 time,
                 3,

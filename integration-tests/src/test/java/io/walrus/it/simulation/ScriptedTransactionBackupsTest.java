@@ -20,13 +20,11 @@ import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -376,12 +374,7 @@ final class ScriptedTransactionBackupsTest {
     @Test
     void goldenBackupNeedsTheUpgradeAndIsWrittenAgainUnchanged(@TempDir Path golden)
             throws IOException {
-        for (String name : List.of("manifest.jsonl", "snapshots/00000001.jsonl", PACK)) {
-            Files.createDirectories(golden.resolve(name).getParent());
-            try (var in = getClass().getResourceAsStream("/data/transactional-backup/" + name)) {
-                Files.copy(Objects.requireNonNull(in), golden.resolve(name));
-            }
-        }
+        Backups.copyGolden("transactional-backup", golden);
         Script.run(
                 time,
                 3,

@@ -218,10 +218,11 @@ class ToolApisTest {
     }
 
     @Test
-    void listsOfReassignmentsQuotasAndFeaturesAreEmpty() throws Exception {
+    void listsNoReassignmentsNoQuotasAndOneFeature() throws Exception {
         assertThat(admin.listPartitionReassignments().reassignments().get()).isEmpty();
         assertThat(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get()).isEmpty();
-        assertThat(admin.describeFeatures().featureMetadata().get().finalizedFeatures()).isEmpty();
+        assertThat(admin.describeFeatures().featureMetadata().get().finalizedFeatures())
+                .containsOnlyKeys("transaction.version");
     }
 
     private KafkaFuture<Void> create(String topic, Map<Integer, List<Integer>> assignment) {
