@@ -236,9 +236,13 @@ public final class KafkaBench {
         brokers.deleteTopic(topic);
         if (isSelected(Measure.TXN_PRODUCE, workload) || isSelected(Measure.TXN_SHARE, workload)) {
             double transactional = produceInTransactions(brokers, workload, records);
+            // Both runs follow a deletion, so both write to memory pages that are already warm.
+            String plainTopic = brokers.createTopic(workload.partitions(), Map.of());
+            double plain = produce(brokers, plainTopic, workload, records);
+            brokers.deleteTopic(plainTopic);
             if (isMeasured) {
                 report(brokers, Measure.TXN_PRODUCE, workload, transactional, "");
-                report(brokers, Measure.TXN_SHARE, workload, 100 * transactional / rate, "");
+                report(brokers, Measure.TXN_SHARE, workload, 100 * transactional / plain, "");
             }
         }
     }
