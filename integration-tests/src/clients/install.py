@@ -80,15 +80,21 @@ def go_tests(name: str, module: str, package: str, *flags: str) -> tuple[Path, P
 
 
 def franz_go_tests_for_crashes(sources: Path) -> Path:
-    """Compiles a copy of franz-go's tests in which TestTxnEtl ignores ErrGroupSession.
+    """Compiles a copy of franz-go's tests in which TestTxnEtl tolerates a dead broker. The client is unchanged.
 
-    The client reports that error when it loses its coordinator, also with Kafka, and then rejoins by itself.
+    The client reports ErrGroupSession when it loses its coordinator, and then rejoins by itself. It also gives up on
+    a request if FindCoordinator is refused a connection twice in a row, as happens when it picks a dead broker and
+    then that broker's seed address. The dialer therefore returns an error that the client retries.
     """
+    dialer = ("Dialer(func(ctx context.Context, network, host string) (net.Conn, error) { "
+              "c, err := new(net.Dialer).DialContext(ctx, network, host); "
+              "if err != nil { return nil, net.ErrClosed }; return c, nil }),")
     others = ("slices.DeleteFunc(&, func(e FetchError) bool "
               "{ _, rejoins := e.Err.(*ErrGroupSession); return rejoins })")
     return install("franz-go-for-crashes", [
         ["cp", "-R", sources.parents[1], "module"], ["chmod", "-R", "u+w", "module"],
         ["sed", "-i.orig", f"s/fetches.Errors()/{others}/", "module/pkg/kgo/txn_test.go"],
+        ["sed", "-i.orig", f"s/AlwaysRetryEOF(),/& {dialer}/", "module/pkg/kgo/helpers_test.go"],
         ["go", "-C", "module", "test", "-vet=off", "-c", "-o", "../tests", "./pkg/kgo"]]) / "tests"
 
 

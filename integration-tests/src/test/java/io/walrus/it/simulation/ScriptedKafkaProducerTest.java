@@ -156,7 +156,7 @@ final class ScriptedKafkaProducerTest {
                     time.runFor(15_000);
 
                     assertThat(producer.stableOffset()).isEqualTo(7L);
-                    assertThat(producer.end(true, 5)).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
+                    assertThat(producer.end(true, 5)).isEqualTo(Errors.UNKNOWN_SERVER_ERROR);
                 });
     }
 

@@ -259,22 +259,10 @@ public final class TopicPages {
     /** Asks a partition's leader for its offsets and its open transactions. */
     public static CompletionStage<Optional<PartitionStatus>> statusOf(
             ClusterQuery query, TopicMetadata partition) {
-        StoredTopic stored = StoredTopic.of(partition);
-        String what = "the end of " + ClientTopics.nameOf(partition);
-        if (partition.transactions().isPresent()) {
-            return query.fetchTransactions(partition.name(), what, it -> it.status(stored));
-        }
-        // The leader may run a release without transactions.
-        return query.fetch(partition, what, plane -> plane.offsets(stored))
-                .thenApply(
-                        offsets ->
-                                offsets.map(
-                                        it ->
-                                                new PartitionStatus(
-                                                        it.start(),
-                                                        it.end(),
-                                                        it.end(),
-                                                        List.of())));
+        return query.fetchTransactions(
+                partition.name(),
+                "the end of " + ClientTopics.nameOf(partition),
+                it -> it.status(partition));
     }
 
     /** Returns the offset at which readers stop. Without a status, only sealed segments count. */

@@ -13,4 +13,9 @@ public record PartitionStatus(long start, long stable, long end, List<Open> open
 
     /** An open transaction, with the topic offset of its first remaining record. */
     public record Open(long transaction, long producer, int epoch, long offset) {}
+
+    /** Returns the status of a partition without open transactions. */
+    public static PartitionStatus allStable(long start, long end) {
+        return new PartitionStatus(start, end, end, List.of());
+    }
 }

@@ -18,7 +18,6 @@ import io.walrus.node.plane.KafkaGroupCodecs;
 import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
 import io.walrus.node.plane.RecordPage;
-import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.StoredSegment;
@@ -97,31 +96,32 @@ public final class RoutedDataPlane implements DataPlane {
     @Override
     public Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax) {
         var wait = new Command.Wait(partition.name(), place.segment(), place.offset(), millisMax);
-        return call(partition, wait, ReplyCodecs.VERBATIM).map(Reply.Ok.class::isInstance);
+        return router.call(partition, wait, ReplyCodecs.VERBATIM).map(Reply.Ok.class::isInstance);
     }
 
     @Override
     public Future<OffsetRange> offsets(StoredTopic partition) {
-        return call(partition, new RecordCommand.Offsets(partition.name()), ReplyCodecs.OFFSETS);
+        return router.call(
+                partition, new RecordCommand.Offsets(partition.name()), ReplyCodecs.OFFSETS);
     }
 
     @Override
     public Future<Long> offsetOf(StoredTopic partition, CursorPosition place) {
         var offsetOf =
                 new RecordCommand.OffsetOf(partition.name(), place.segment(), place.offset());
-        return call(partition, offsetOf, ReplyCodecs.OFFSET);
+        return router.call(partition, offsetOf, ReplyCodecs.OFFSET);
     }
 
     @Override
     public Future<CursorPosition> locate(StoredTopic partition, long topicOffset) {
         var locate = new RecordCommand.Locate(partition.name(), topicOffset);
-        return call(partition, locate, ReplyCodecs.PLACE);
+        return router.call(partition, locate, ReplyCodecs.PLACE);
     }
 
     @Override
     public Future<CursorPosition> placeAt(StoredTopic partition, long epochMillis) {
         var placeAt = new Command.PlaceAt(partition.name(), epochMillis);
-        return call(partition, placeAt, ReplyCodecs.PLACE);
+        return router.call(partition, placeAt, ReplyCodecs.PLACE);
     }
 
     @Override
@@ -137,23 +137,24 @@ public final class RoutedDataPlane implements DataPlane {
                         segment.generation(),
                         offset,
                         epochMillis);
-        return call(segment.topic(), lookUp, ReplyCodecs.TIMESTAMP);
+        return router.call(segment.topic(), lookUp, ReplyCodecs.TIMESTAMP);
     }
 
     @Override
     public Future<CursorPosition> sharedCursor(StoredTopic partition) {
-        return call(partition, new RecordCommand.SharedCursor(partition.name()), ReplyCodecs.PLACE);
+        return router.call(
+                partition, new RecordCommand.SharedCursor(partition.name()), ReplyCodecs.PLACE);
     }
 
     @Override
     public Future<Usage> usage(StoredTopic partition) {
-        return call(partition, new UsageCommand(partition.name()), ReplyCodecs.USAGE);
+        return router.call(partition, new UsageCommand(partition.name()), ReplyCodecs.USAGE);
     }
 
     @Override
     public Future<Void> trim(StoredTopic partition, long topicOffset) {
         var trim = new RecordCommand.Trim(partition.name(), topicOffset);
-        return call(partition, trim, ReplyCodecs.DONE);
+        return router.call(partition, trim, ReplyCodecs.DONE);
     }
 
     @Override
@@ -173,22 +174,23 @@ public final class RoutedDataPlane implements DataPlane {
 
     @Override
     public Future<Void> delete(StoredTopic topic) {
-        return call(topic, new Command.Delete(topic.name()), ReplyCodecs.DONE);
+        return router.call(topic, new Command.Delete(topic.name()), ReplyCodecs.DONE);
     }
 
     @Override
     public Future<List<String>> groups(StoredTopic partition) {
-        return call(partition, new GroupCommand.Names(partition.name()), ReplyCodecs.NAMES);
+        return router.call(partition, new GroupCommand.Names(partition.name()), ReplyCodecs.NAMES);
     }
 
     @Override
     public Future<GroupStatus> group(StoredTopic partition, String group) {
-        return call(partition, new GroupCommand.State(partition.name(), group), ReplyCodecs.GROUP);
+        return router.call(
+                partition, new GroupCommand.State(partition.name(), group), ReplyCodecs.GROUP);
     }
 
     @Override
     public Future<Map<String, Long>> commits(StoredTopic partition) {
-        return call(
+        return router.call(
                 partition, new RecordCommand.Commits(partition.name()), KafkaGroupCodecs.COMMITS);
     }
 
@@ -204,31 +206,26 @@ public final class RoutedDataPlane implements DataPlane {
     @Override
     public Future<KafkaGroupList> kafkaGroups(StoredTopic offsetsPartition) {
         var list = new RecordCommand.KafkaGroups(offsetsPartition.name());
-        return call(offsetsPartition, list, KafkaGroupCodecs.LIST);
+        return router.call(offsetsPartition, list, KafkaGroupCodecs.LIST);
     }
 
     @Override
     public Future<Optional<KafkaGroupStatus>> kafkaGroup(
             StoredTopic offsetsPartition, String group) {
         var describe = new KafkaCommand.KafkaGroup(offsetsPartition.name(), group);
-        return call(offsetsPartition, describe, KafkaGroupCodecs.MEMBERS);
+        return router.call(offsetsPartition, describe, KafkaGroupCodecs.MEMBERS);
     }
 
     @Override
     public Future<KafkaGroupSettings> kafkaGroupConfigs(
             StoredTopic offsetsPartition, String group, List<StateRecord.Config> changes) {
         var configs = KafkaGroupSettings.request(offsetsPartition.name(), group, changes);
-        return call(offsetsPartition, configs, KafkaGroupCodecs.CONFIGS);
+        return router.call(offsetsPartition, configs, KafkaGroupCodecs.CONFIGS);
     }
 
     @Override
     public Future<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition) {
         var list = KafkaGroupSettings.listRequest(offsetsPartition.name());
-        return call(offsetsPartition, list, KafkaGroupCodecs.CONFIGURED);
-    }
-
-    private <T> Future<T> call(
-            StoredTopic partition, Command.OnTopic command, ReplyCodec<T> codec) {
-        return router.call(new PinnedCommand(partition.id(), 0, command), codec);
+        return router.call(offsetsPartition, list, KafkaGroupCodecs.CONFIGURED);
     }
 }

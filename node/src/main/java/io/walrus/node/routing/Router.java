@@ -10,9 +10,11 @@ import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.topic.TopicLookup;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.concurrent.TimeUnit;
@@ -98,6 +100,11 @@ public final class Router {
     /** Answers this node's own request with a value, which is decoded only if it is remote. */
     public <T> Future<T> call(Command.OnTopic command, ReplyCodec<T> codec) {
         return call(command, codec, () -> true);
+    }
+
+    /** The same for one incarnation of a topic. */
+    public <T> Future<T> call(StoredTopic topic, Command.OnTopic command, ReplyCodec<T> codec) {
+        return call(new PinnedCommand(topic.id(), 0, command), codec);
     }
 
     <T> Future<T> call(Command.OnTopic command, ReplyCodec<T> codec, BooleanSupplier isWanted) {

@@ -15,7 +15,6 @@ import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.TransactionCommand;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -103,6 +102,6 @@ final class Markers {
     }
 
     private Future<Void> call(StoredTopic topic, Command.OnTopic command) {
-        return router.call(new PinnedCommand(topic.id(), 0, command), ReplyCodecs.DONE);
+        return router.call(topic, command, ReplyCodecs.DONE);
     }
 }

@@ -20,6 +20,7 @@ import java.util.stream.IntStream;
     @JsonSubTypes.Type(value = TransactionRecord.Joined.class, name = "joined"),
     @JsonSubTypes.Type(value = TransactionRecord.Decided.class, name = "decided"),
     @JsonSubTypes.Type(value = TransactionRecord.Finished.class, name = "finished"),
+    @JsonSubTypes.Type(value = TransactionRecord.NumberUsed.class, name = "number_used"),
     @JsonSubTypes.Type(value = TransactionRecord.SnapshotEnd.class, name = "snapshot_end")
 })
 sealed interface TransactionRecord
@@ -29,6 +30,7 @@ sealed interface TransactionRecord
                 TransactionRecord.Joined,
                 TransactionRecord.Decided,
                 TransactionRecord.Finished,
+                TransactionRecord.NumberUsed,
                 TransactionRecord.SnapshotEnd {
 
     byte VERSION = 1;
@@ -48,7 +50,9 @@ sealed interface TransactionRecord
     /** All participants have stored their markers. */
     record Finished(long number) implements TransactionRecord {}
 
-    /** Completes a snapshot. A later one only stores that numbers have been used. */
+    /** The next term must not draw this number again, even if its clock is behind. */
+    record NumberUsed(long number) implements TransactionRecord {}
+
     record SnapshotEnd(long lastNumber) implements TransactionRecord {}
 
     static Buffer encode(List<TransactionRecord> changes) {

@@ -176,20 +176,24 @@ final class TransactionRules {
                         "the transaction of %s is committed, so it cannot be aborted"
                                 .formatted(sender));
             }
-            // A fenced producer must not learn its successor's epoch.
-            return !ending.fenced()
-                    ? holder.producer()
-                    : endsEpoch
-                                    && holder.endingOf(sender.at(sender.epoch() + 1))
-                                            .filter(Ending::fenced)
-                                            .isPresent()
-                            ? sender.at(sender.epoch() + 1)
-                            : sender;
+            return ending.fenced()
+                    ? nextEpochOfFenced(holder, sender, endsEpoch)
+                    : holder.producer();
         }
         if (end.commits() || ending.fenced() || !(endsEpoch || isCurrent)) {
             throw holder.refusalOf(sender);
         }
         return holder.producer();
+    }
+
+    /** A fenced producer must not learn its successor's epoch. */
+    private static TransactionalProducer nextEpochOfFenced(
+            Holder holder, TransactionalProducer sender, boolean endsEpoch) {
+        if (!endsEpoch) {
+            return sender;
+        }
+        TransactionalProducer next = sender.at(sender.epoch() + 1);
+        return holder.endingOf(next).filter(Ending::fenced).isPresent() ? next : sender;
     }
 
     /** Aborts a transaction without its producer, whose later requests in that epoch fail. */
@@ -261,8 +265,7 @@ final class TransactionRules {
     /** An odd factor scatters the numbers among the random ids of other producers. */
     private long newProducerId() {
         long number = nextNumber();
-        // The next term must not draw this number again, even if its clock is behind.
-        change(new TransactionRecord.SnapshotEnd(number));
+        change(new TransactionRecord.NumberUsed(number));
         return Math.floorMod(number * 0x9e3779b97f4a7c15L, ProducerEpoch.ID_END);
     }
 

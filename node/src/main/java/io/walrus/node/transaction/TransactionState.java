@@ -100,6 +100,8 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
                     decided.commits() ? State.COMMITTING : State.ABORTING;
         } else if (change instanceof Finished finished) {
             find(finished.number()).ifPresent(this::remove);
+        } else if (change instanceof TransactionRecord.NumberUsed used) {
+            lastNumber = Math.max(lastNumber, used.number());
         } else {
             lastNumber = Math.max(lastNumber, ((SnapshotEnd) change).lastNumber());
             isComplete = true;

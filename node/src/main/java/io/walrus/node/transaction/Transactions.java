@@ -20,7 +20,6 @@ import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.topic.NewTopic;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
@@ -233,11 +232,13 @@ public final class Transactions implements Participants.Coordinators {
     }
 
     /** Returns a partition's last stable offset and its open transactions. */
-    public Future<PartitionStatus> status(StoredTopic partition) {
-        return router.call(
-                new PinnedCommand(
-                        partition.id(), 0, new TransactionCommand.Status(partition.name())),
-                STATUS);
+    public Future<PartitionStatus> status(TopicMetadata partition) {
+        StoredTopic topic = StoredTopic.of(partition);
+        // The leader of a partition without transactions may be too old to know TXSTATE.
+        return partition.transactions().isPresent()
+                ? router.call(topic, new TransactionCommand.Status(topic.name()), STATUS)
+                : plane.offsets(topic)
+                        .map(all -> PartitionStatus.allStable(all.start(), all.end()));
     }
 
     /**

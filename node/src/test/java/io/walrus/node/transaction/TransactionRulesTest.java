@@ -153,6 +153,7 @@ class TransactionRulesTest {
         var records = new ArrayList<>(state.snapshot());
         records.add(new TransactionRecord.Finished(1));
         records.add(new TransactionRecord.Forgotten("other"));
+        records.add(new TransactionRecord.NumberUsed(3));
 
         var replayed = new TransactionState();
 

@@ -140,7 +140,8 @@ final class PartitionReads {
             return services.plane()
                     .reads()
                     .endHere(partition)
-                    .thenApply(end -> allStable(TopicOffsets.startOf(partition), end));
+                    .thenApply(
+                            end -> PartitionStatus.allStable(TopicOffsets.startOf(partition), end));
         }
         CompletionStage<PartitionStatus> status =
                 services.plane().partitionTransactions().status(partition);
@@ -153,25 +154,11 @@ final class PartitionReads {
                         .toCompletionStage();
     }
 
-    /** The leader of a partition without transactions may be too old to know TXSTATE. */
-    private Future<PartitionStatus> statusAtLeader(TopicMetadata partition) {
-        StoredTopic topic = StoredTopic.of(partition);
-        return partition.transactions().isPresent()
-                ? services.transactions().status(topic)
-                : services.dataPlane()
-                        .offsets(topic)
-                        .map(offsets -> allStable(offsets.start(), offsets.end()));
-    }
-
-    private static PartitionStatus allStable(long start, long end) {
-        return new PartitionStatus(start, end, end, List.of());
-    }
-
     /** The data plane holds the question until the partition has a leader that can answer it. */
     private CompletionStage<Extent> askLeader(TopicMetadata partition, boolean needsCurrent) {
         StoredTopic topic = StoredTopic.of(partition);
         CompletionStage<PartitionStatus> answered =
-                briefly(() -> statusAtLeader(partition), "the leader of " + topic)
+                briefly(() -> services.transactions().status(partition), "the leader of " + topic)
                         .toCompletionStage();
         if (needsCurrent) {
             answered =

@@ -37,6 +37,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
 import org.apache.kafka.common.requests.AddPartitionsToTxnResponse;
+import org.apache.kafka.common.requests.EndTxnRequest;
 
 /**
  * The APIs of Kafka's transaction coordinator. Any node answers them, so a producer does not notice
@@ -243,6 +244,13 @@ public final class TransactionApis {
         if (cause.code() == ErrorCode.UNSUPPORTED && isInit) {
             // The only code on which both the Java client and librdkafka stop at once.
             return Errors.CLUSTER_AUTHORIZATION_FAILED;
+        }
+        if (cause.code() == ErrorCode.FORGOTTEN
+                && request.body() instanceof EndTxnRequest end
+                && end.data().committed()) {
+            // An earlier attempt may have committed, and repeating this one cannot tell.
+            warn(cause.message());
+            return Errors.UNKNOWN_SERVER_ERROR;
         }
         if (cause.code() == ErrorCode.AT_LIMIT) {
             warn(cause.message());
