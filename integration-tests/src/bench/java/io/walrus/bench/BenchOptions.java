@@ -1,11 +1,13 @@
 package io.walrus.bench;
 
+import io.walrus.bench.machine.WarmMemory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The command line of the benchmark, parsed and with its defaults. */
 final class BenchOptions {
@@ -14,14 +16,15 @@ final class BenchOptions {
             usage: engine [options]        measure the log engine; --list names rows and engines
               --rows a,b          only these rows (default: all)
               --engines a,b       only these participants, by the names that --list prints; a row's reference always runs
-              --rounds N          interleaved rounds (3)
+              --baseline DIR      add the Walrus of this built checkout as a competitor
+              --rounds N          alternating rounds (5)
               --seconds S         measured time of each run (2)
               --seconds-of R=S,…  another measured time for some rows: durable-100=10,topics-1000=10
               --warmup S          time before the measurement, in the same run (3)
               --gib-max N         a run ends when it has written this much, even if there is time left (2)
               --fill-mib N        what the reading and reopening rows write first (2048)
               --small-topics N    how many topics the row small-topics makes (10000)
-              --warm-gib N        memory kept touched and given to a run as it takes it, so that nobody pays for first use (6)
+              --warm-gib N,N      GiB of memory to keep warm; 0 is cold, and 0,3 measures both (6)
               --heap SIZE         -Xms and -Xmx of every child (1g)
               --jvm "FLAGS"       more flags for every child
               --jfr               a flight recording of every child, beside the results
@@ -44,14 +47,15 @@ final class BenchOptions {
     private Action action = Action.RUN;
     private List<String> rows = List.of();
     private List<String> engines = List.of();
-    private int rounds = 3;
+    private int rounds = 5;
     private double seconds = 2;
     private final Map<String, Double> secondsOf = new HashMap<>();
     private double warmupSeconds = 3;
     private double gibMax = 2;
     private int fillMib = 2048;
     private int smallTopics = 10_000;
-    private int warmGib = 6;
+    private List<Integer> warmGib = List.of(6);
+    private Optional<Build> baseline = Optional.empty();
     private String heap = "1g";
     private List<String> moreFlags = List.of();
     private boolean jfr;
@@ -111,7 +115,8 @@ final class BenchOptions {
             case "--gib-max" -> gibMax = Double.parseDouble(value);
             case "--fill-mib" -> fillMib = Integer.parseInt(value);
             case "--small-topics" -> smallTopics = Integer.parseInt(value);
-            case "--warm-gib" -> warmGib = Integer.parseInt(value);
+            case "--warm-gib" -> warmGib = WarmMemory.parseSizes(value);
+            case "--baseline" -> baseline = Optional.of(Build.in(value));
             case "--heap" -> heap = value;
             case "--jvm" -> moreFlags = List.of(value.trim().split("\\s+"));
             case "--dir" -> directory = Path.of(value);
@@ -135,7 +140,7 @@ final class BenchOptions {
         gibMax = 1;
         fillMib = 512;
         smallTopics = 500;
-        warmGib = 0;
+        warmGib = List.of(0);
     }
 
     private static List<String> list(String value) {
@@ -159,6 +164,7 @@ final class BenchOptions {
                 .filter(row -> rows.isEmpty() || rows.contains(row.name()))
                 .map(row -> engines.isEmpty() ? row : row.only(engines))
                 .filter(row -> !row.participants().isEmpty())
+                .map(row -> baseline.map(row::withBaseline).orElse(row))
                 .toList();
     }
 
@@ -205,7 +211,7 @@ final class BenchOptions {
         return smallTopics;
     }
 
-    int warmGib() {
+    List<Integer> warmGib() {
         return warmGib;
     }
 

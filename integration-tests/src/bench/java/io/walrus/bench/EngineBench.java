@@ -12,6 +12,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -33,6 +34,14 @@ public final class EngineBench {
 
     public static void main(String[] args) throws Exception {
         writeArgumentFile();
+        // An interrupted run leaves no server behind.
+        Runtime.getRuntime()
+                .addShutdownHook(
+                        new Thread(
+                                () ->
+                                        ProcessHandle.current()
+                                                .descendants()
+                                                .forEach(ProcessHandle::destroyForcibly)));
         if (args.length > 0 && WireBench.knows(args[0])) {
             System.exit(WireBench.run(args, System.out, System.err));
         }
@@ -101,13 +110,15 @@ public final class EngineBench {
         emit(report, "Children: `" + String.join(" ", options.jvmFlags()) + "`\n");
         Machine.warnIfBusy(progress);
         boolean good = true;
-        try (WarmMemory memory = new WarmMemory(options.warmGib(), progress)) {
-            for (Row row : rows) {
-                Scores scores = measure(row, memory);
-                emit(report, Table.of(row, scores));
-                good &=
-                        scores.failures().isEmpty()
-                                && (!options.check() || row.missed(scores).isEmpty());
+        for (int gib : options.warmGib()) {
+            try (WarmMemory memory = new WarmMemory(gib, progress)) {
+                for (Row row : rows) {
+                    Scores scores = measure(row, memory);
+                    emit(report, Table.of(row, scores, memory.name()));
+                    good &=
+                            scores.failures().isEmpty()
+                                    && (!options.check() || row.missed(scores).isEmpty());
+                }
             }
         }
         Files.createDirectories(options.results());
@@ -160,6 +171,7 @@ public final class EngineBench {
                     runDirectory.clear();
                 }
             }
+            Collections.rotate(running, -1);
         }
         return scores;
     }

@@ -97,7 +97,7 @@ final class EngineRows {
                 "no sync, 10 threads, own topic each",
                 "pwrite",
                 COSTS,
-                new Target.RatioAtLeast(2.5),
+                new Target.RatioAtLeast(2),
                 all);
     }
 

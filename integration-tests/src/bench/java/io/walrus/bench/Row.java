@@ -27,28 +27,50 @@ record Row(
     /** How one participant is measured once. */
     @FunctionalInterface
     interface Script {
-        Findings run(RunDirectory runDirectory, Participant participant) throws ChildProcessException;
+        Findings run(RunDirectory runDirectory, Participant participant)
+                throws ChildProcessException;
     }
 
     List<String> labels() {
         return participants.stream().map(Participant::label).toList();
     }
 
-    /** The same row with these participants only, and the reference if anyone is left to compare. */
+    /**
+     * The same row with these participants only, and the reference if anyone is left to compare.
+     */
     Row only(List<String> wanted) {
         boolean anyone = participants.stream().anyMatch(one -> wanted.contains(one.label()));
         List<Participant> left =
                 participants.stream()
-                        .filter(one -> wanted.contains(one.label()) || (anyone && one.label().equals(reference)))
+                        .filter(
+                                one ->
+                                        wanted.contains(one.label())
+                                                || (anyone && one.label().equals(reference)))
                         .toList();
         return new Row(name, title, metric, unit, reference, extras, targets, left, script);
+    }
+
+    /** Adds another build, which does the same work as the participant {@code walrus}. */
+    Row withBaseline(Build build) {
+        List<Participant> all = new ArrayList<>(participants);
+        participants.stream()
+                .filter(one -> one.label().equals("walrus"))
+                .forEach(
+                        one ->
+                                all.add(
+                                        new Participant(
+                                                Build.BASELINE,
+                                                one.task().with("jar", build.jar()))));
+        return new Row(name, title, metric, unit, reference, extras, targets, all, script);
     }
 
     /** Which targets our participants missed, as sentences; empty when all were reached. */
     List<String> missed(Scores scores) {
         List<String> missed = new ArrayList<>();
         for (Participant participant : participants) {
-            verdict(participant, scores).filter(text -> text.contains("missed")).ifPresent(missed::add);
+            verdict(participant, scores)
+                    .filter(text -> text.contains("missed"))
+                    .ifPresent(missed::add);
         }
         return missed;
     }
@@ -79,7 +101,11 @@ record Row(
         }
         Target.AtMost most = (Target.AtMost) target;
         double median = scores.spread(label, most.metric()).median();
-        return most.metric() + " " + word(median <= most.value()) + " ≤ " + Table.number(most.value());
+        return most.metric()
+                + " "
+                + word(median <= most.value())
+                + " ≤ "
+                + Table.number(most.value());
     }
 
     private static String word(boolean reached) {

@@ -3,6 +3,7 @@ package io.walrus.bench;
 import io.walrus.bench.child.Findings;
 import io.walrus.bench.child.Task;
 import io.walrus.bench.engine.Engines;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +14,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What one measurement has to itself: a directory for the engine, a file for what its children say. */
+/**
+ * What one measurement has to itself: a directory for the engine, a file for what its children say.
+ */
 final class RunDirectory {
     private final BenchOptions options;
     private final double seconds;
@@ -45,7 +48,8 @@ final class RunDirectory {
     /** Runs a child until it prints its findings, then kills it as {@code kill -9} would. */
     Findings runAndKill(Task task) throws ChildProcessException {
         Task complete = complete(task);
-        return new ChildProcess(command(complete, List.of()), log, secondsMax()).untilFindingsThenKill();
+        return new ChildProcess(command(complete, List.of()), log, secondsMax())
+                .untilFindingsThenKill();
     }
 
     /** Disk space of everything that the engine has written, as the file system counts it. */
@@ -62,15 +66,20 @@ final class RunDirectory {
     /** Has the system write and forget what it keeps of files in memory; only root may. */
     static void dropFileCache() throws ChildProcessException {
         try {
-            int status = new ProcessBuilder("sh", "-c", "sync && echo 3 > /proc/sys/vm/drop_caches").start().waitFor();
+            int status =
+                    new ProcessBuilder("sh", "-c", "sync && echo 3 > /proc/sys/vm/drop_caches")
+                            .start()
+                            .waitFor();
             if (status != 0) {
-                throw new ChildProcessException("expected root, who may drop the system's cache of files", null);
+                throw new ChildProcessException(
+                        "expected root, who may drop the system's cache of files", null);
             }
         } catch (IOException e) {
             throw new ChildProcessException("could not drop the system's cache of files", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ChildProcessException("interrupted while the system dropped its cache of files", e);
+            throw new ChildProcessException(
+                    "interrupted while the system dropped its cache of files", e);
         }
     }
 
@@ -101,13 +110,17 @@ final class RunDirectory {
         command.addAll(options.jvmFlags());
         if (options.jfr()) {
             String recording = log.toString().replaceFirst("\\.log$", "-" + task.kind() + ".jfr");
-            command.add("-XX:StartFlightRecording=settings=profile,dumponexit=true,filename=" + recording);
+            command.add(
+                    "-XX:StartFlightRecording=settings=profile,dumponexit=true,filename="
+                            + recording);
         }
         command.add("-Dlogback.configurationFile=bench-logback.xml");
         command.addAll(engineFlags(task.engine()));
         command.addAll(flags);
         command.add("-cp");
-        command.add(System.getProperty("java.class.path"));
+        command.add(
+                task.jar().map(jar -> jar + File.pathSeparator).orElse("")
+                        + System.getProperty("java.class.path"));
         command.add("io.walrus.bench.child.ChildMain");
         command.addAll(task.toArgs());
         return command;
@@ -117,7 +130,8 @@ final class RunDirectory {
         try {
             return Engines.jvmFlags(engine, log.resolveSibling("native"));
         } catch (IOException e) {
-            throw new ChildProcessException("could not prepare " + engine + ": " + e.getMessage(), e);
+            throw new ChildProcessException(
+                    "could not prepare " + engine + ": " + e.getMessage(), e);
         }
     }
 

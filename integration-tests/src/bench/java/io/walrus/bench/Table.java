@@ -8,9 +8,15 @@ import java.util.stream.Collectors;
 final class Table {
     private Table() {}
 
-    static String of(Row row, Scores scores) {
+    static String of(Row row, Scores scores, String memory) {
         StringBuilder text = new StringBuilder();
-        text.append("### ").append(row.name()).append(": ").append(row.title()).append("\n\n");
+        text.append("### ")
+                .append(row.name())
+                .append(": ")
+                .append(row.title())
+                .append("; ")
+                .append(memory)
+                .append("\n\n");
         boolean compared = !row.reference().isEmpty();
         text.append("| engine | ").append(row.unit()).append(": min | median | max |");
         if (compared) {
@@ -24,6 +30,12 @@ final class Table {
                 text.append(line(row, participant, scores, compared)).append('\n');
             }
         }
+        if (scores.has("walrus") && scores.has(Build.BASELINE)) {
+            text.append(
+                    note(
+                            "walrus ÷ baseline:",
+                            scores.ratios("walrus", Build.BASELINE, row.metric()).text("%.2f")));
+        }
         scores.leftOut().forEach((label, reason) -> text.append(note(label, reason)));
         scores.failures().forEach((label, reason) -> text.append(note(label, "failed: " + reason)));
         return text.append('\n').toString();
@@ -34,9 +46,10 @@ final class Table {
         StringBuilder line = new StringBuilder();
         Spread spread = scores.spread(label, row.metric());
         line.append("| ").append(label).append(" | ");
-        line.append(List.of(spread.min(), spread.median(), spread.max()).stream()
-                .map(Table::number)
-                .collect(Collectors.joining(" | ")));
+        line.append(
+                List.of(spread.min(), spread.median(), spread.max()).stream()
+                        .map(Table::number)
+                        .collect(Collectors.joining(" | ")));
         line.append(" |");
         if (compared) {
             line.append(' ').append(ratio(row, label, scores)).append(" |");
@@ -44,7 +57,10 @@ final class Table {
         for (String extra : row.extras()) {
             line.append(' ').append(number(scores.spread(label, extra).median())).append(" |");
         }
-        return line.append(' ').append(row.verdict(participant, scores).orElse("")).append(" |").toString();
+        return line.append(' ')
+                .append(row.verdict(participant, scores).orElse(""))
+                .append(" |")
+                .toString();
     }
 
     private static String note(String label, String text) {
@@ -55,9 +71,7 @@ final class Table {
         if (!scores.has(row.reference())) {
             return "–";
         }
-        Spread ratios = scores.ratios(label, row.reference(), row.metric());
-        return String.format(
-                Locale.ROOT, "%.2f (%.2f–%.2f)", ratios.median(), ratios.min(), ratios.max());
+        return scores.ratios(label, row.reference(), row.metric()).text("%.2f");
     }
 
     private static String heading(String metric) {
@@ -74,7 +88,9 @@ final class Table {
         };
     }
 
-    /** Whole numbers with separators from 100 on, two digits below; a dash for what was not found. */
+    /**
+     * Whole numbers with separators from 100 on, two digits below; a dash for what was not found.
+     */
     static String number(double value) {
         if (Double.isNaN(value)) {
             return "–";

@@ -8,19 +8,23 @@
  * {@code bench} only; ships with nothing.
  *
  * <ul>
- *   <li>Each run has its own JVM and directory. The JVM flags are {@code -Xms1g -Xmx1g
- *       -XX:+UseG1GC} unless stated otherwise, but in the {@code servers} and {@code topics} suites
- *       a node has only those of the {@code walrus} script.
+ *   <li>In the {@code engine} suite, each run has its own directory and JVM, with {@code -Xms1g
+ *       -Xmx1g -XX:+UseG1GC}. Nodes are started by the {@code walrus} script, with its JVM options.
+ *   <li>Every system gets the same {@code --warmup} period of the row's own work, which replaces a
+ *       node's built-in warm-up. A different system starts each round.
  *   <li>Nodes use the default busy polling, so a busy node uses more CPU time than Redis.
  *   <li>A run warms up, and is then measured without a pause. It ends early after writing 2 GiB
  *       ({@code --gib-max}), because the kernel then throttles any process that writes faster than
  *       the disk.
  *   <li>A virtual machine returns free pages to its host, and their next use is ten times slower.
- *       {@code --warm-gib} keeps free memory warm, but the {@code servers}, {@code kafka} and
- *       {@code topics} suites run without it.
+ *       {@code --warm-gib} keeps free memory warm. With 0, which the results call cold memory, a
+ *       run takes whichever pages the kernel has, including any that the previous run has just
+ *       freed. The {@code topics} suite writes little and always runs that way.
  * </ul>
  *
- * <p>To measure the nodes of another checkout, put {@code -Dwalrus.root=DIR} before the file of
- * arguments.
+ * <p>{@code --baseline DIR} adds the {@link io.walrus.bench.Build} of another checkout as a
+ * competitor, to which no target applies. In the {@code client} suite, only the node comes from
+ * that build. To measure another checkout's nodes instead of this one's, put {@code
+ * -Dwalrus.root=DIR} before the file of arguments.
  */
 package io.walrus.bench;

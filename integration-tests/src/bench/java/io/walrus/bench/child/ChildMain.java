@@ -7,7 +7,9 @@ import jdk.jfr.Recording;
 
 /** The main class of a child JVM: arguments in, one line of findings out. */
 public final class ChildMain {
-    /** Exit code of a child whose engine cannot do this here; the reason is its last line of output. */
+    /**
+     * Exit code of a child whose engine cannot do this here; the reason is its last line of output.
+     */
     public static final int CANNOT = 4;
 
     private ChildMain() {}
@@ -18,7 +20,11 @@ public final class ChildMain {
         Findings findings;
         try {
             findings = run(task);
-        } catch (EngineUnavailableException e) {
+        } catch (EngineUnavailableException | NoSuchMethodError e) {
+            // Only an older build may lack a method.
+            if (e instanceof NoSuchMethodError && task.jar().isEmpty()) {
+                throw e;
+            }
             System.out.println("cannot: " + e.getMessage());
             System.exit(CANNOT);
             return;
@@ -38,15 +44,14 @@ public final class ChildMain {
     }
 
     private static Findings run(Task task) throws Exception {
-        return
-                switch (task.kind()) {
-                    case APPEND -> new AppendRun(task).run();
-                    case FLIGHT -> new PipelinedRun(task).run();
-                    case SCAN -> new ScanRun(task).run();
-                    case PASS -> new PassRun(task).run();
-                    case CONSUME -> new ConsumeRun(task).run();
-                    case FILL -> new FillRun(task).run();
-                    case OPEN -> new OpenRun(task).run();
-                };
+        return switch (task.kind()) {
+            case APPEND -> new AppendRun(task).run();
+            case FLIGHT -> new PipelinedRun(task).run();
+            case SCAN -> new ScanRun(task).run();
+            case PASS -> new PassRun(task).run();
+            case CONSUME -> new ConsumeRun(task).run();
+            case FILL -> new FillRun(task).run();
+            case OPEN -> new OpenRun(task).run();
+        };
     }
 }

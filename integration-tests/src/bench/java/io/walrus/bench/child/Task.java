@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** What a child JVM is asked to do, as it travels on its command line. Immutable. */
@@ -66,6 +67,11 @@ public final class Task {
 
     public String engine() {
         return text("engine");
+    }
+
+    /** Returns the jar of another build, whose classes replace those of this one. */
+    public Optional<String> jar() {
+        return Optional.ofNullable(values.get("jar"));
     }
 
     public Kind kind() {

@@ -2,9 +2,9 @@ package io.walrus.bench.kafka;
 
 import static java.util.stream.Collectors.joining;
 
+import io.walrus.bench.Build;
 import io.walrus.bench.engine.KafkaBrokerMain;
 import io.walrus.bench.wire.Peers;
-import io.walrus.it.process.WalrusJar;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -74,8 +74,9 @@ final class Brokers implements AutoCloseable {
     /**
      * Runs a node until the launcher has created the class archive, as it does for every new jar.
      */
-    static void createClassArchive(KafkaOptions options) throws IOException, InterruptedException {
-        try (Brokers brokers = new Brokers(Kind.WALRUS, 1, false, options)) {
+    static void createClassArchive(Kind kind, KafkaOptions options)
+            throws IOException, InterruptedException {
+        try (Brokers brokers = new Brokers(kind, 1, false, options)) {
             FileUtils.deleteDirectory(brokers.cacheDir().toFile());
             brokers.start(true);
             long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
@@ -90,7 +91,7 @@ final class Brokers implements AutoCloseable {
     }
 
     private Path cacheDir() {
-        return options.dir.resolve("cache").toAbsolutePath();
+        return options.dir.resolve("cache-" + kind.label()).toAbsolutePath();
     }
 
     private boolean hasClassArchive() throws IOException {
@@ -134,7 +135,7 @@ final class Brokers implements AutoCloseable {
         if (new ProcessBuilder("sh", "-c", evict, dir.toString()).start().waitFor() != 0) {
             throw new IOException("GNU dd could not evict the files of " + dir);
         }
-        start(true);
+        start(false);
     }
 
     private boolean isFormed() throws InterruptedException {
@@ -164,14 +165,11 @@ final class Brokers implements AutoCloseable {
     }
 
     private ProcessBuilder walrus(int node, Path data) {
-        Path launcher =
-                kind == Kind.BASELINE
-                        ? Path.of(options.baseline, "node/target/walrus")
-                        : WalrusJar.path().resolveSibling("walrus");
+        Build build = kind == Kind.BASELINE ? options.baseline.orElseThrow() : Build.current();
         List<String> command =
                 new ArrayList<>(
                         List.of(
-                                launcher.toString(),
+                                build.launcher().toString(),
                                 "node",
                                 "--node-id",
                                 Integer.toString(node + 1),
@@ -194,7 +192,11 @@ final class Brokers implements AutoCloseable {
         builder.environment().put("WALRUS_WARM_UP", "0");
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment()
-                .put("JDK_JAVA_OPTIONS", "-Xmx" + options.heap + " " + options.walrusJvm);
+                .put(
+                        "JDK_JAVA_OPTIONS",
+                        "-Xmx"
+                                + options.heap
+                                + (kind == Kind.WALRUS ? " " + options.walrusJvm : ""));
         return builder;
     }
 

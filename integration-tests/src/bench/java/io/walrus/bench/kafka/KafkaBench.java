@@ -35,21 +35,23 @@ public final class KafkaBench {
     private final List<KafkaRow> rows;
     private final PrintStream progress;
     private final PerfTools tools;
-    private final WarmMemory memory;
+
     private final Results results;
 
     /** The tools take a number of records, so the previous rate decides how many fill a run. */
     private final Map<Run, Double> lastRates = new HashMap<>();
 
-    private KafkaBench(
-            KafkaOptions options, List<KafkaRow> rows, WarmMemory memory, PrintStream progress)
+    /** The memory that the current runs get. */
+    private String memoryName = WarmMemory.COLD;
+
+    private KafkaBench(KafkaOptions options, List<KafkaRow> rows, PrintStream progress)
             throws IOException {
         this.options = options;
         this.rows = rows;
         this.progress = progress;
-        this.memory = memory;
+
         this.tools = new PerfTools(options);
-        this.results = new Results(rows, options.reference());
+        this.results = new Results(rows, options.systems);
     }
 
     /** Runs the suite and returns the exit code. */
@@ -69,33 +71,28 @@ public final class KafkaBench {
         }
         // The clients warn about every connection attempt while a server is still starting.
         ((Logger) LoggerFactory.getLogger(NetworkClient.class)).setLevel(Level.ERROR);
-        Runtime.getRuntime()
-                .addShutdownHook(
-                        new Thread(
-                                () ->
-                                        ProcessHandle.current()
-                                                .children()
-                                                .forEach(ProcessHandle::destroyForcibly)));
+
         Files.createDirectories(options.results);
         String header =
                 Machine.describe(options.dir) + "\n\nCommand: `" + String.join(" ", args) + "`\n\n";
         Machine.warnIfBusy(progress);
-        try (WarmMemory memory = new WarmMemory(options.warmGib, progress)) {
-            KafkaBench bench = new KafkaBench(options, rows, memory, progress);
-            boolean isComplete = bench.measureAll();
-            String report = header + bench.results.table();
-            out.print(report);
-            Files.writeString(
-                    options.results.resolve("kafka-" + System.currentTimeMillis() + ".md"), report);
-            return isComplete && (!options.check || bench.results.reachesAllTargets()) ? 0 : 1;
-        }
+
+        KafkaBench bench = new KafkaBench(options, rows, progress);
+        boolean isComplete = bench.measureAll();
+        String report = header + bench.results.table();
+        out.print(report);
+        Files.writeString(
+                options.results.resolve("kafka-" + System.currentTimeMillis() + ".md"), report);
+        return isComplete && (!options.check || bench.results.reachesAllTargets()) ? 0 : 1;
     }
 
     /** Returns false if a run failed. The results until then are kept. */
     private boolean measureAll() {
         try {
-            if (options.systems.contains(Brokers.Kind.WALRUS) && options.baseline.isEmpty()) {
-                Brokers.createClassArchive(options);
+            for (Brokers.Kind system : options.systems) {
+                if (system != Brokers.Kind.KAFKA && usesClassArchive()) {
+                    Brokers.createClassArchive(system, options);
+                }
             }
             for (int nodes : List.of(1, 3)) {
                 measureWarmServers(nodes, false);
@@ -120,6 +117,19 @@ public final class KafkaBench {
         }
     }
 
+    /**
+     * The archive takes a while to create, and affects only the startup time and the memory use.
+     */
+    private boolean usesClassArchive() {
+        return rows.stream()
+                .map(KafkaRow::measure)
+                .anyMatch(
+                        measure ->
+                                measure.needsNewServers()
+                                        || measure == Measure.MEMORY_BUSY
+                                        || measure == Measure.MEMORY_ANONYMOUS);
+    }
+
     /** Rows with the same number of nodes and the same durability share their servers. */
     private void measureWarmServers(int nodes, boolean isDurable) throws Exception {
         List<Workload> workloads =
@@ -135,12 +145,28 @@ public final class KafkaBench {
         List<Brokers> clusters = new ArrayList<>();
         try {
             for (Brokers.Kind system : options.systems) {
+                if (workloads.stream().allMatch(workload -> measures(system, workload).isEmpty())) {
+                    continue;
+                }
                 Brokers brokers = new Brokers(system, nodes, isDurable, options);
                 clusters.add(brokers);
-                // The launcher would create the archive of a second jar during the runs.
-                brokers.start(options.baseline.isEmpty());
+                brokers.start(usesClassArchive());
                 warmUp(brokers, workloads);
             }
+            for (int gib : options.warmGib) {
+                measureRounds(clusters, workloads, gib);
+            }
+        } finally {
+            for (Brokers brokers : clusters) {
+                brokers.close();
+            }
+        }
+    }
+
+    private void measureRounds(List<Brokers> clusters, List<Workload> workloads, int warmGib)
+            throws Exception {
+        try (WarmMemory memory = new WarmMemory(warmGib, progress)) {
+            memoryName = memory.name();
             for (int round = 0; round < options.rounds; round++) {
                 for (Workload workload : workloads) {
                     for (Brokers brokers : clusters) {
@@ -149,14 +175,20 @@ public final class KafkaBench {
                         memory.stop();
                     }
                 }
-                // Neither system always runs first.
-                Collections.reverse(clusters);
+                Collections.rotate(clusters, -1);
             }
         } finally {
-            for (Brokers brokers : clusters) {
-                brokers.close();
-            }
+            memoryName = WarmMemory.COLD;
         }
+    }
+
+    /** Returns the selected measures of this workload that the system can run on warm servers. */
+    private List<Measure> measures(Brokers.Kind system, Workload workload) {
+        return rows.stream()
+                .filter(row -> row.workload().equals(workload) && options.canRun(system, row))
+                .map(KafkaRow::measure)
+                .filter(measure -> !measure.needsNewServers() && !measure.isOfSealedData())
+                .toList();
     }
 
     private void warmUp(Brokers brokers, List<Workload> workloads) throws Exception {
@@ -172,10 +204,11 @@ public final class KafkaBench {
     private void runWorkload(Brokers brokers, Workload workload, boolean isMeasured)
             throws Exception {
         List<Measure> small = List.of(Measure.TXN_COMMITS, Measure.TXN_P50, Measure.TXN_P99);
-        if (workloads(row -> small.contains(row.measure())).contains(workload)) {
+        List<Measure> measures = measures(brokers.kind, workload);
+        if (measures.stream().anyMatch(small::contains)) {
             commitSmallTransactions(brokers, workload, isMeasured);
         }
-        if (workloads(row -> !small.contains(row.measure())).contains(workload)) {
+        if (!small.containsAll(measures)) {
             produceAndConsume(brokers, workload, isMeasured);
         }
     }
@@ -234,7 +267,8 @@ public final class KafkaBench {
             report(brokers, Measure.MEMORY_ANONYMOUS, workload, brokers.memoryMib("RssAnon"), "");
         }
         brokers.deleteTopic(topic);
-        if (isSelected(Measure.TXN_PRODUCE, workload) || isSelected(Measure.TXN_SHARE, workload)) {
+        List<Measure> measures = measures(brokers.kind, workload);
+        if (measures.contains(Measure.TXN_PRODUCE) || measures.contains(Measure.TXN_SHARE)) {
             double transactional = produceInTransactions(brokers, workload, records);
             // Both runs follow a deletion, so both write to memory pages that are already warm.
             String plainTopic = brokers.createTopic(workload.partitions(), Map.of());
@@ -305,9 +339,9 @@ public final class KafkaBench {
         }
     }
 
-    private void measureFirstStart(Workload workload) throws Exception {
+    private void measureFirstStart(Brokers.Kind system, Workload workload) throws Exception {
         try (Brokers brokers =
-                new Brokers(Brokers.Kind.WALRUS, workload.nodes(), workload.isDurable(), options)) {
+                new Brokers(system, workload.nodes(), workload.isDurable(), options)) {
             long start = System.nanoTime();
             brokers.start(false);
             brokers.createTopic(workload.partitions(), Map.of());
@@ -316,8 +350,8 @@ public final class KafkaBench {
     }
 
     private void measureNewServers(Brokers.Kind system, Workload workload) throws Exception {
-        if (system == Brokers.Kind.WALRUS && isSelected(Measure.FIRST_START, workload)) {
-            measureFirstStart(workload);
+        if (system != Brokers.Kind.KAFKA && isSelected(Measure.FIRST_START, workload)) {
+            measureFirstStart(system, workload);
         }
         try (Brokers brokers =
                 new Brokers(system, workload.nodes(), workload.isDurable(), options)) {
@@ -348,7 +382,7 @@ public final class KafkaBench {
             Brokers brokers, Measure measure, Workload workload, double score, String note) {
         if (isSelected(measure, workload)) {
             KafkaRow row = new KafkaRow(measure, workload);
-            results.add(row, brokers.kind, score);
+            results.add(row, memoryName, brokers.kind, score);
             progress.printf(
                     Locale.ROOT,
                     "%s %s: %,.1f %s%s%n",

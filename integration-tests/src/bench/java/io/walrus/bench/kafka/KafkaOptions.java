@@ -1,11 +1,15 @@
 package io.walrus.bench.kafka;
 
+import io.walrus.bench.Build;
+import io.walrus.bench.machine.WarmMemory;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The command line of the {@code kafka} suite. The fields do not change after parsing. */
 final class KafkaOptions {
@@ -14,9 +18,9 @@ final class KafkaOptions {
             usage: kafka [options]   Kafka's performance tools against Walrus and Kafka
               --rows a,b            only these rows; * matches any text, as in 'durable-*,*-lz4-n1-*'
               --list                print the rows and measure nothing
-              --only SYSTEM         run only walrus or only kafka
-              --baseline DIR        compare with the Walrus of this built checkout instead of Kafka
-              --rounds N            interleaved rounds (3)
+              --only SYSTEM         run only walrus or only kafka, and the baseline if there is one
+              --baseline DIR        add the Walrus of this built checkout as a competitor
+              --rounds N            alternating rounds (5)
               --seconds S           approximate duration of each run (2)
               --warmup S            load on each system before its first round (60)
               --record-bytes N      approximate size of a record (1024)
@@ -27,7 +31,7 @@ final class KafkaOptions {
               --heap SIZE           -Xmx of every server (1g)
               --walrus-jvm "FLAGS"  more JVM options for the Walrus nodes, such as a profiler
               --walrus-flags "..."  more flags for 'walrus node'
-              --warm-gib N          free memory to keep warm for each run (0)
+              --warm-gib N,N        GiB of memory to keep warm; 0 is cold, and 0,3 measures both (0)
               --dir DIR             where the servers store their data (target/bench-data)
               --results DIR         where the table and the servers' output go (target/bench-results)
               --quick               one short round: a smoke test, not a measurement
@@ -35,8 +39,8 @@ final class KafkaOptions {
             """;
 
     List<Brokers.Kind> systems = List.of(Brokers.Kind.WALRUS, Brokers.Kind.KAFKA);
-    String baseline = "";
-    int rounds = 3;
+    Optional<Build> baseline = Optional.empty();
+    int rounds = 5;
     double seconds = 2;
     double warmupSeconds = 60;
     int recordBytes = 1024;
@@ -47,11 +51,12 @@ final class KafkaOptions {
     String heap = "1g";
     String walrusJvm = "";
     List<String> walrusFlags = List.of();
-    int warmGib;
+    List<Integer> warmGib = List.of(0);
     Path dir = Path.of("target", "bench-data");
     Path results = Path.of("target", "bench-results");
     boolean list;
     boolean check;
+    private final boolean baselineRunsAllRows;
     private List<String> rowPatterns = List.of("*");
 
     /** Parses the arguments that follow the name of the suite. */
@@ -77,6 +82,18 @@ final class KafkaOptions {
                 }
             }
         }
+        if (baseline.isPresent()) {
+            systems =
+                    Stream.concat(systems.stream(), Stream.of(Brokers.Kind.BASELINE))
+                            .distinct()
+                            .toList();
+        } else if (systems.contains(Brokers.Kind.BASELINE)) {
+            throw new IllegalArgumentException("--only baseline requires --baseline DIR");
+        }
+        // Transactions, compression and compaction belong to the same release.
+        baselineRunsAllRows =
+                baseline.filter(build -> build.hasPackage("io.walrus.node.transaction"))
+                        .isPresent();
     }
 
     private void set(String name, String value) {
@@ -84,10 +101,8 @@ final class KafkaOptions {
             case "--rows" -> rowPatterns = List.of(value.split(","));
             case "--only" ->
                     systems = List.of(Brokers.Kind.valueOf(value.toUpperCase(Locale.ROOT)));
-            case "--baseline" -> {
-                baseline = value;
-                systems = List.of(Brokers.Kind.WALRUS, Brokers.Kind.BASELINE);
-            }
+            case "--baseline" -> baseline = Optional.of(Build.in(value));
+
             case "--broker" -> brokerSettings = words(value);
             case "--rounds" -> rounds = Integer.parseInt(value);
             case "--seconds" -> seconds = Double.parseDouble(value);
@@ -99,16 +114,18 @@ final class KafkaOptions {
             case "--heap" -> heap = value;
             case "--walrus-jvm" -> walrusJvm = value;
             case "--walrus-flags" -> walrusFlags = words(value);
-            case "--warm-gib" -> warmGib = Integer.parseInt(value);
+            case "--warm-gib" -> warmGib = WarmMemory.parseSizes(value);
             case "--dir" -> dir = Path.of(value);
             case "--results" -> results = Path.of(value);
             default -> throw new IllegalArgumentException("unknown option: " + name);
         }
     }
 
-    /** Returns the system that Walrus is compared with. */
-    Brokers.Kind reference() {
-        return baseline.isEmpty() ? Brokers.Kind.KAFKA : Brokers.Kind.BASELINE;
+    /** Returns false if the system lacks a feature that the row needs. */
+    boolean canRun(Brokers.Kind system, KafkaRow row) {
+        return system != Brokers.Kind.BASELINE
+                || baselineRunsAllRows
+                || !(row.measure().isTransactional() || row.measure().isOfSealedData());
     }
 
     /** Returns the rows that {@code --rows} selects. */
@@ -119,21 +136,9 @@ final class KafkaOptions {
                         "no row matches '" + pattern + "'; --list prints the rows");
             }
         }
-        List<KafkaRow> selected =
-                all.stream()
-                        .filter(
-                                row ->
-                                        rowPatterns.stream()
-                                                .anyMatch(pattern -> matches(pattern, row)))
-                        .toList();
-        for (KafkaRow row : selected) {
-            if (!baseline.isEmpty()
-                    && (row.measure().needsNewServers() || row.measure().isOfSealedData())) {
-                throw new IllegalArgumentException(
-                        "--baseline cannot measure " + row.name() + "; select others with --rows");
-            }
-        }
-        return selected;
+        return all.stream()
+                .filter(row -> rowPatterns.stream().anyMatch(pattern -> matches(pattern, row)))
+                .toList();
     }
 
     private static boolean matches(String pattern, KafkaRow row) {

@@ -111,6 +111,11 @@ record KafkaRow(Measure measure, Workload workload) {
         return rows;
     }
 
+    /** Returns the target for the ratio of Walrus to Kafka, or NaN if there is none. */
+    double target() {
+        return measure == Measure.CONSUME && workload.nodes() == 1 ? 1.2 : measure.target;
+    }
+
     String name() {
         return String.format(
                 Locale.ROOT,

@@ -2,99 +2,93 @@ package io.walrus.bench.kafka;
 
 import io.walrus.bench.Spread;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.stream.IntStream;
 
 /** The scores of every round, and the table that summarises them. */
 final class Results {
-    private record Series(KafkaRow row, Brokers.Kind system) {}
+    private record Line(KafkaRow row, String memory) {}
+
+    private record Series(Line line, Brokers.Kind system) {}
 
     private final List<KafkaRow> rows;
-    private final Brokers.Kind reference;
-    private final Map<Series, List<Double>> scores = new HashMap<>();
+    private final List<Brokers.Kind> others;
+    private final Map<Series, List<Double>> scores = new LinkedHashMap<>();
 
-    Results(List<KafkaRow> rows, Brokers.Kind reference) {
-        this.reference = reference;
+    Results(List<KafkaRow> rows, List<Brokers.Kind> systems) {
         this.rows = rows;
+        this.others = systems.stream().filter(system -> system != Brokers.Kind.WALRUS).toList();
     }
 
-    void add(KafkaRow row, Brokers.Kind system, double score) {
-        scores.computeIfAbsent(new Series(row, system), series -> new ArrayList<>()).add(score);
+    void add(KafkaRow row, String memory, Brokers.Kind system, double score) {
+        scores.computeIfAbsent(
+                        new Series(new Line(row, memory), system), series -> new ArrayList<>())
+                .add(score);
     }
 
     boolean reachesAllTargets() {
-        return rows.stream().allMatch(row -> !hasTarget(row) || reachesTarget(row));
+        return lines().stream().allMatch(line -> !hasTarget(line) || reachesTarget(line));
     }
 
     /** Returns a Markdown table of medians, each with its minimum and maximum. */
     String table() {
-        StringBuilder table =
-                new StringBuilder(
-                        "| Row | Unit | Walrus | %1$s | Walrus ÷ %1$s | Target |\n|---|---|---:|---:|---:|---|\n"
-                                .formatted(reference == Brokers.Kind.KAFKA ? "Kafka" : "Baseline"));
-        for (KafkaRow row : rows) {
+        StringBuilder table = new StringBuilder("| Row | Memory | Unit | walrus |");
+        others.forEach(other -> table.append(" %1$s | walrus ÷ %1$s |".formatted(other.label())));
+        table.append(" Target |\n|---|---|---|")
+                .append("---:|".repeat(1 + 2 * others.size()))
+                .append("---|\n");
+        for (Line line : lines()) {
+            KafkaRow row = line.row();
             String format = row.measure() == KafkaRow.Measure.DISK ? "%.1f" : "%,.0f";
-            table.append(
-                    String.format(
-                            Locale.ROOT,
-                            "| `%s` | %s | %s | %s | %s | %s |%n",
-                            row.name(),
-                            row.measure().unit,
-                            cell(format, scores(row, Brokers.Kind.WALRUS)),
-                            cell(format, scores(row, reference)),
-                            cell("%.2f", ratios(row)),
-                            verdict(row)));
+            List<String> cells =
+                    new ArrayList<>(
+                            List.of("`" + row.name() + "`", line.memory(), row.measure().unit));
+            cells.add(Spread.of(scores(line, Brokers.Kind.WALRUS)).text(format));
+            for (Brokers.Kind other : others) {
+                cells.add(Spread.of(scores(line, other)).text(format));
+                cells.add(ratios(line, other).text("%.2f"));
+            }
+            cells.add(verdict(line));
+            table.append("| ").append(String.join(" | ", cells)).append(" |\n");
         }
         return table.toString();
     }
 
-    private String verdict(KafkaRow row) {
-        if (!hasTarget(row) || ratios(row).length == 0) {
+    private List<Line> lines() {
+        return scores.keySet().stream()
+                .map(Series::line)
+                .distinct()
+                .sorted(Comparator.comparingInt(line -> rows.indexOf(line.row())))
+                .toList();
+    }
+
+    private String verdict(Line line) {
+        if (!hasTarget(line)) {
             return "";
         }
-        return (reachesTarget(row) ? "reached " : "missed ")
-                + (row.measure().isRate() ? "≥ " : "≤ ")
-                + row.measure().target;
+        return (reachesTarget(line) ? "reached " : "missed ")
+                + (line.row().measure().isRate() ? "≥ " : "≤ ")
+                + line.row().target();
     }
 
-    private boolean hasTarget(KafkaRow row) {
-        return reference == Brokers.Kind.KAFKA && !Double.isNaN(row.measure().target);
+    private boolean hasTarget(Line line) {
+        return !Double.isNaN(line.row().target())
+                && !Double.isNaN(ratios(line, Brokers.Kind.KAFKA).median());
     }
 
-    private boolean reachesTarget(KafkaRow row) {
-        double ratio = Spread.of(ratios(row)).median();
-        return row.measure().isRate()
-                ? ratio >= row.measure().target
-                : ratio <= row.measure().target;
+    private boolean reachesTarget(Line line) {
+        double ratio = ratios(line, Brokers.Kind.KAFKA).median();
+        KafkaRow row = line.row();
+        return row.measure().isRate() ? ratio >= row.target() : ratio <= row.target();
     }
 
-    /** Each ratio compares two runs of the same round. */
-    private double[] ratios(KafkaRow row) {
-        double[] walrus = scores(row, Brokers.Kind.WALRUS);
-        double[] other = scores(row, reference);
-        return IntStream.range(0, Math.min(walrus.length, other.length))
-                .mapToDouble(round -> walrus[round] / other[round])
-                .toArray();
+    private Spread ratios(Line line, Brokers.Kind other) {
+        return Spread.ofRatios(scores(line, Brokers.Kind.WALRUS), scores(line, other));
     }
 
-    private double[] scores(KafkaRow row, Brokers.Kind system) {
-        return scores.getOrDefault(new Series(row, system), List.of()).stream()
-                .mapToDouble(Double::doubleValue)
-                .toArray();
-    }
-
-    private static String cell(String format, double[] values) {
-        Spread spread = Spread.of(values);
-        return values.length == 0
-                ? ""
-                : String.format(
-                        Locale.ROOT,
-                        format + " (" + format + "–" + format + ")",
-                        spread.median(),
-                        spread.min(),
-                        spread.max());
+    private List<Double> scores(Line line, Brokers.Kind system) {
+        return scores.getOrDefault(new Series(line, system), List.of());
     }
 }

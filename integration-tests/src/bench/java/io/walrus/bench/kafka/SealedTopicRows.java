@@ -2,7 +2,6 @@ package io.walrus.bench.kafka;
 
 import io.walrus.bench.kafka.KafkaRow.Measure;
 import io.walrus.bench.kafka.KafkaRow.Workload;
-import io.walrus.bench.kafka.SealedTopics.History;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -33,9 +32,12 @@ final class SealedTopicRows {
     void measure() throws Exception {
         try {
             for (Brokers.Kind system : options.systems) {
+                if (!rows.stream().allMatch(row -> options.canRun(system, row))) {
+                    continue;
+                }
                 var brokers = new Brokers(system, 1, false, options);
                 servers.add(new Server(brokers, new SealedTopics(brokers)));
-                brokers.start(true);
+                brokers.start(false);
                 if (rows.stream().anyMatch(row -> row.measure() == Measure.DISK)) {
                     // The first topic makes either system create files that later ones share.
                     servers.get(servers.size() - 1).data().diskPercent("none");
@@ -49,7 +51,7 @@ final class SealedTopicRows {
                     for (Server server : servers) {
                         measure(server, row, round);
                     }
-                    Collections.reverse(servers);
+                    Collections.rotate(servers, -1);
                 }
             }
         } finally {
@@ -86,11 +88,13 @@ final class SealedTopicRows {
                 server.data().diskPercent("none");
             }
             server.brokers().restartCold();
-}
-// In turns, so that neither server is idle for long before the first round.
-long end = System.nanoTime() + (long) (servers.size() * options.warmupSeconds * 1e9);
-do {
-for (Server server : servers) { server.data().read(server.data().histories().get(0)); }
-} while (System.nanoTime() - end < 0);
+        }
+        // In turns, so that neither server is idle for long before the first round.
+        long end = System.nanoTime() + (long) (servers.size() * options.warmupSeconds * 1e9);
+        do {
+            for (Server server : servers) {
+                server.data().read(server.data().histories().get(0));
+            }
+        } while (System.nanoTime() - end < 0);
     }
 }

@@ -1,12 +1,10 @@
 package io.walrus.bench.kafka;
 
-import java.util.stream.LongStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -16,6 +14,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -39,7 +38,8 @@ final class SealedTopics {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(20);
     private static final Duration LATENCY_RUN = Duration.ofSeconds(8);
-private static final int WARM_UP_APPENDS = 150_000; private static final int APPENDS_PER_CHECK = 1_000;
+    private static final int WARM_UP_APPENDS = 150_000;
+    private static final int APPENDS_PER_CHECK = 1_000;
     private static final long APPEND_INTERVAL_NANOS = 500_000;
 
     /** A topic, and the number of records that were written to it. */
@@ -47,7 +47,8 @@ private static final int WARM_UP_APPENDS = 150_000; private static final int APP
 
     private final Brokers brokers;
     private final Random random = new Random(1);
-    private final List<History> histories = new ArrayList<>(); private int warmUpAppends;
+    private final List<History> histories = new ArrayList<>();
+    private int warmUpAppends;
 
     SealedTopics(Brokers brokers) {
         this.brokers = brokers;
@@ -144,13 +145,16 @@ private static final int WARM_UP_APPENDS = 150_000; private static final int APP
         String topic = brokers.createTopic(1, Map.of("compression.type", "uncompressed"));
         brokers.syncDisk();
         try (var producer = producer(Map.of("linger.ms", 0))) {
-var record = new ProducerRecord<byte[], byte[]>(topic, event(KEYED_BYTES_EACH));
-// The JIT compiler would otherwise raise the baseline, and so lower the result.
-for (; warmUpAppends < WARM_UP_APPENDS; warmUpAppends++) { producer.send(record).get(); }
-long end = System.nanoTime() + LATENCY_RUN.toNanos();
-double without = p99Nanos(producer, record, () -> isDone.call() || System.nanoTime() - end > 0);
-start.run();
-double during = p99Nanos(producer, record, isDone);
+            var record = new ProducerRecord<byte[], byte[]>(topic, event(KEYED_BYTES_EACH));
+            // The JIT compiler would otherwise raise the baseline, and so lower the result.
+            for (; warmUpAppends < WARM_UP_APPENDS; warmUpAppends++) {
+                producer.send(record).get();
+            }
+            long end = System.nanoTime() + LATENCY_RUN.toNanos();
+            double without =
+                    p99Nanos(producer, record, () -> isDone.call() || System.nanoTime() - end > 0);
+            start.run();
+            double during = p99Nanos(producer, record, isDone);
             return 100 * during / without;
         } finally {
             brokers.deleteTopic(topic);
@@ -158,23 +162,27 @@ double during = p99Nanos(producer, record, isDone);
         }
     }
 
-/** Appends one record at a time, until the condition holds. */
-private double p99Nanos(KafkaProducer<byte[], byte[]> producer, ProducerRecord<byte[], byte[]> record, Callable<Boolean> isDone) throws Exception {
-LongStream.Builder latencies = LongStream.builder();
-long began = System.nanoTime();
-do {
-for (int count = 0; count < APPENDS_PER_CHECK; count++) {
-long start = System.nanoTime();
-producer.send(record).get();
-long latency = System.nanoTime() - start;
-latencies.add(latency);
-LockSupport.parkNanos(APPEND_INTERVAL_NANOS - latency);
-}
-requireInTime(began, "finish the rewrite");
-} while (!isDone.call());
-long[] sorted = latencies.build().sorted().toArray();
-return sorted[sorted.length / 100 * 99];
-}
+    /** Appends one record at a time, until the condition holds. */
+    private double p99Nanos(
+            KafkaProducer<byte[], byte[]> producer,
+            ProducerRecord<byte[], byte[]> record,
+            Callable<Boolean> isDone)
+            throws Exception {
+        LongStream.Builder latencies = LongStream.builder();
+        long began = System.nanoTime();
+        do {
+            for (int count = 0; count < APPENDS_PER_CHECK; count++) {
+                long start = System.nanoTime();
+                producer.send(record).get();
+                long latency = System.nanoTime() - start;
+                latencies.add(latency);
+                LockSupport.parkNanos(APPEND_INTERVAL_NANOS - latency);
+            }
+            requireInTime(began, "finish the rewrite");
+        } while (!isDone.call());
+        long[] sorted = latencies.build().sorted().toArray();
+        return sorted[sorted.length / 100 * 99];
+    }
 
     /** Writes each key, then random ones, and the first key twice at the end. */
     private History writeKeyed(long records, int keys) throws Exception {
@@ -261,7 +269,7 @@ return sorted[sorted.length / 100 * 99];
 
     /** Waits until the topic is much smaller than its payload, and has stopped shrinking. */
     private void awaitCompression(String topic, long payloadBytes) throws Exception {
-        if (brokers.kind == Brokers.Kind.WALRUS) {
+        if (brokers.kind != Brokers.Kind.KAFKA) {
             await("compress " + topic, () -> brokers.storedBytes(topic) < payloadBytes / 2);
             long before;
             do {

@@ -35,7 +35,19 @@ public final class Machine {
     public static void warnIfBusy(PrintStream progress) {
         double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
         if (load > BUSY_LOAD) {
-            progress.printf(Locale.ROOT, "the machine is not quiet: load %.1f; these numbers are no measurement%n", load);
+            progress.printf(
+                    Locale.ROOT,
+                    "the machine is not quiet: load %.1f; these numbers are no measurement%n",
+                    load);
+        }
+    }
+
+    /**
+     * Writes out what a run has left in the page cache, so that the next one finds an idle disk.
+     */
+    public static void sync() throws IOException, InterruptedException {
+        if (Files.isExecutable(Path.of("/bin/sync"))) {
+            new ProcessBuilder("/bin/sync").start().waitFor();
         }
     }
 

@@ -9,20 +9,30 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /**
  * Memory that was touched, and that a run gets just before it needs it.
  *
- * <p>A virtual machine gives free pages back to its host after a second or two, and the next use of such a page is ten
- * times slower: whoever writes to the page cache would measure the host. So this process keeps pages in use outside of
- * its heap, and a thread gives up as much of them as the run takes. To free a page takes time of a processor, which the
- * run does not get: half as much for such memory as for a file in shared memory. One run at a time; any thread.
+ * <p>A virtual machine gives free pages back to its host after a second or two, and the next use of
+ * such a page is ten times slower: whoever writes to the page cache would measure the host. So this
+ * process keeps pages in use outside of its heap, and a thread gives up as much of them as the run
+ * takes. To free a page takes time of a processor, which the run does not get: half as much for
+ * such memory as for a file in shared memory. One run at a time; any thread.
  */
 public final class WarmMemory implements AutoCloseable {
+    /** The name of memory that is not kept warm. */
+    public static final String COLD = "cold memory";
+
     private static final Path FREE_MEMORY = Path.of("/proc/meminfo");
 
-    /** More than the C library ever keeps for its next use: what is released goes to the system at once. */
+    /**
+     * More than the C library ever keeps for its next use: what is released goes to the system at
+     * once.
+     */
     private static final int PIECE_BYTES = 64 << 20;
 
     private static final long AHEAD_BYTES = 1L << 30;
@@ -34,16 +44,39 @@ public final class WarmMemory implements AutoCloseable {
     private volatile boolean running;
     private Thread giver;
 
-    /** Holds nothing yet; nothing ever, where the system does not tell what is free or has not enough. */
+    /**
+     * Holds nothing yet; nothing ever, where the system does not tell what is free or has not
+     * enough.
+     */
     public WarmMemory(int gib, PrintStream progress) throws IOException {
         long asked = Files.exists(FREE_MEMORY) ? (long) gib << 30 : 0;
         if (asked > 0 && asked + 2 * AHEAD_BYTES > freeBytes()) {
             progress.printf("memory is not kept warm: %d GiB and two more must be free%n", gib);
             asked = 0;
         }
-        // Outside of the heap a JVM takes as much as it may have in it, and what loads a node needs some of that.
+        // Outside of the heap a JVM takes as much as it may have in it, and what loads a node needs
+        // some of that.
         long possible = Math.max(0, Runtime.getRuntime().maxMemory() - LEFT_BYTES);
         this.pieces = (int) (Math.min(asked, possible) / PIECE_BYTES);
+    }
+
+    /** Parses the value of {@code --warm-gib}. A suite runs its rounds once for each size. */
+    public static List<Integer> parseSizes(String value) {
+        if (!value.matches("\\d{1,4}(,\\d{1,4})*")) {
+            throw new IllegalArgumentException(
+                    "--warm-gib must be whole numbers such as 3 or 0,3, got '" + value + "'");
+        }
+        return Stream.of(value.split(",")).map(Integer::valueOf).toList();
+    }
+
+    /** Describes what the runs really get, which may be less than was asked for. */
+    public String name() {
+        return pieces == 0
+                ? COLD
+                : String.format(
+                        Locale.ROOT,
+                        "warm memory (%.1f GiB)",
+                        (double) pieces * PIECE_BYTES / (1 << 30));
     }
 
     /** Touches what the run before took, and starts to give. */

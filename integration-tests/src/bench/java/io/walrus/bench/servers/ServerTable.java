@@ -1,5 +1,7 @@
 package io.walrus.bench.servers;
 
+import io.walrus.bench.Build;
+import io.walrus.bench.Spread;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -22,29 +24,35 @@ final class ServerTable {
         this.found = found;
     }
 
-    String text() {
+    String text(String memory) {
         StringBuilder text =
                 new StringBuilder(
-                        "### " + row.name() + ": " + row.title() + "\n\n| median (min–max) |");
+                        "### "
+                                + row.name()
+                                + ": "
+                                + row.title()
+                                + "; "
+                                + memory
+                                + "\n\n| median (min–max) |");
         row.metrics().forEach(metric -> text.append(' ').append(metric).append(" |"));
         text.append("\n|---|").append("---:|".repeat(row.metrics().size()));
-        found.forEach(
-                (name, rounds) ->
-                        text.append(
-                                line(
-                                        name,
-                                        metric ->
-                                                spread(
-                                                        rounds.stream()
-                                                                .mapToDouble(
-                                                                        values -> values[metric])
-                                                                .toArray(),
-                                                        "%,.0f"))));
-        if (found.size() > 1 && found.containsKey(OURS)) {
+        for (String name : found.keySet()) {
+            text.append(line(name, metric -> Spread.of(scores(name, metric)).text("%,.0f")));
+        }
+        if (hasPeer()) {
             text.append(
                     line(
                             "walrus ÷ best peer",
-                            metric -> spread(ratios(metric), "%.2f") + " " + best(metric)));
+                            metric ->
+                                    ratios(best(metric), metric).text("%.2f")
+                                            + " "
+                                            + best(metric)));
+        }
+        if (found.containsKey(OURS) && found.containsKey(Build.BASELINE)) {
+            text.append(
+                    line(
+                            "walrus ÷ baseline",
+                            metric -> ratios(Build.BASELINE, metric).text("%.2f")));
         }
         return text.append('\n').toString();
     }
@@ -59,29 +67,16 @@ final class ServerTable {
                 .collect(Collectors.joining(" | ", "\n| " + name + " | ", " |"));
     }
 
-    private static String spread(double[] numbers, String format) {
-        double[] sorted = numbers.clone();
-        Arrays.sort(sorted);
-        if (Double.isNaN(sorted[sorted.length - 1])) {
-            return "failed";
-        }
-        return String.format(
-                Locale.ROOT,
-                format + " (" + format + "–" + format + ")",
-                median(numbers),
-                sorted[0],
-                sorted[sorted.length - 1]);
-    }
-
-    private static double median(double[] numbers) {
-        double[] sorted = numbers.clone();
-        Arrays.sort(sorted);
-        int middle = sorted.length / 2;
-        return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
+    private List<Double> scores(String name, int metric) {
+        return found.get(name).stream().map(values -> values[metric]).toList();
     }
 
     private double median(String name, int metric) {
-        return median(found.get(name).stream().mapToDouble(values -> values[metric]).toArray());
+        return Spread.of(scores(name, metric)).median();
+    }
+
+    private boolean hasPeer() {
+        return found.containsKey(OURS) && !best(0).isEmpty();
     }
 
     /** The peer with the best median. */
@@ -89,6 +84,7 @@ final class ServerTable {
         String best = "";
         for (String name : found.keySet()) {
             if (!name.equals(OURS)
+                    && !name.equals(Build.BASELINE)
                     && (best.isEmpty() || isBetter(median(name, metric), median(best, metric)))) {
                 best = name;
             }
@@ -100,21 +96,17 @@ final class ServerTable {
         return !Double.isNaN(one) && (Double.isNaN(other) || one < other == row.isTime());
     }
 
-    private double[] ratios(int metric) {
-        List<double[]> ours = found.get(OURS);
-        List<double[]> theirs = found.get(best(metric));
-        return IntStream.range(0, Math.min(ours.size(), theirs.size()))
-                .mapToDouble(round -> ours.get(round)[metric] / theirs.get(round)[metric])
-                .toArray();
+    private Spread ratios(String other, int metric) {
+        return Spread.ofRatios(scores(OURS, metric), scores(other, metric));
     }
 
     /** Returns true if the node reaches the row's aim, or if there is no peer. */
     boolean reachesAim() {
-        if (found.size() < 2 || !found.containsKey(OURS)) {
+        if (!hasPeer()) {
             return true;
         }
         return row.aimed().stream()
-                .mapToDouble(metric -> median(ratios(metric)))
+                .mapToDouble(metric -> ratios(best(metric), metric).median())
                 .allMatch(ratio -> row.isTime() ? ratio <= row.aim() : ratio >= row.aim());
     }
 

@@ -1,5 +1,6 @@
 package io.walrus.bench.servers;
 
+import io.walrus.bench.Build;
 import io.walrus.bench.wire.NatsCluster;
 import io.walrus.bench.wire.Peers;
 import io.walrus.bench.wire.Server;
@@ -26,7 +27,7 @@ final class Servers {
     }
 
     /** A node with the defaults; with a flight recording, if one is named. */
-    static LogServer walrus(Path dir, ServerRow row, Sizes sizes, Path recording)
+    static LogServer walrus(Build build, Path dir, ServerRow row, Sizes sizes, Path recording)
             throws IOException {
         Map<String, String> environment =
                 recording == null
@@ -39,7 +40,7 @@ final class Servers {
             Files.createDirectories(recording.getParent());
         }
         Server node =
-                Server.launchedNode(dir, environment, "--fsync", row.isDurable() ? "each" : "none");
+                Server.node(build, dir, environment, "--fsync", row.isDurable() ? "each" : "none");
         return new LogServer() {
             @Override
             public LogConnection connect() throws IOException {

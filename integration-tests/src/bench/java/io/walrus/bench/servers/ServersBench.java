@@ -1,15 +1,13 @@
 package io.walrus.bench.servers;
 
+import io.walrus.bench.Build;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Timer;
 import java.util.TimerTask;
@@ -17,9 +15,9 @@ import java.util.TimerTask;
 /**
  * Rows in which the servers take turns, as Markdown on standard output.
  *
- * <p>The servers of a row are started together and stay for all its rounds, so that a young one is not compared with an old
- * one; only one of them has work at a time. Exit code 0: all measured; 1: a run failed, or {@code --check} was given and an aim
- * was missed; 2: bad arguments.
+ * <p>The servers of a row are started together and stay for all its rounds, so that a young one is
+ * not compared with an old one; only one of them has work at a time. Exit code 0: all measured; 1:
+ * a run failed, or {@code --check} was given and an aim was missed; 2: bad arguments.
  */
 public final class ServersBench {
     private static final double RUN_SECONDS_MAX = 30;
@@ -38,9 +36,25 @@ public final class ServersBench {
         this.options = options;
         this.out = out;
         this.progress = progress;
-        kinds.put(ServerTable.OURS, new Kind((dir, row, sizes) -> Servers.walrus(dir, row, sizes, options.recording(row)), new Sizes(1_000, 100)));
+        kinds.put(
+                ServerTable.OURS,
+                new Kind(
+                        (dir, row, sizes) ->
+                                Servers.walrus(
+                                        Build.current(), dir, row, sizes, options.recording(row)),
+                        new Sizes(1_000, 100)));
         kinds.put("redis", new Kind(Servers::redis, new Sizes(1_000, 100)));
         kinds.put("nats", new Kind(Servers::nats, new Sizes(1_000, 100)));
+        options.baseline()
+                .ifPresent(
+                        build ->
+                                kinds.put(
+                                        Build.BASELINE,
+                                        new Kind(
+                                                (dir, row, sizes) ->
+                                                        Servers.walrus(
+                                                                build, dir, row, sizes, null),
+                                                new Sizes(1_000, 100))));
     }
 
     private record Kind(Servers.Start start, Sizes best) {}
@@ -58,8 +72,7 @@ public final class ServersBench {
             ServerRow.all().forEach(row -> out.println(row.name() + ": " + row.title()));
             return 0;
         }
-        // An interrupted run leaves no server behind.
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly)));
+
         ServersBench bench = new ServersBench(options, out, progress);
         bench.measure();
         return bench.isGood ? 0 : 1;
@@ -68,19 +81,25 @@ public final class ServersBench {
     private void measure() throws Exception {
         out.println(Machine.describe(options.dir()) + "\n");
         Machine.warnIfBusy(progress);
-        try (WarmMemory memory = new WarmMemory(options.warmGib(), progress)) {
-            for (ServerRow row : options.rows()) {
-                Map<String, LogServer> servers = new LinkedHashMap<>();
-                try {
-                    start(row, servers);
-                    fill(row, servers);
-                    ServerTable table = new ServerTable(row, rounds(row, servers, memory));
-                    out.println(table.text());
-                    isGood &= !options.check() || table.reachesAim();
-                } finally {
-                    for (LogServer server : servers.values()) {
-                        server.close();
+
+        for (ServerRow row : options.rows()) {
+            Map<String, LogServer> servers = new LinkedHashMap<>();
+            try {
+                start(row, servers);
+                fill(row, servers);
+                List<String> names = List.copyOf(servers.keySet());
+                warmUp(row, servers);
+                for (int gib : options.warmGib()) {
+                    try (WarmMemory memory = new WarmMemory(gib, progress)) {
+                        ServerTable table =
+                                new ServerTable(row, rounds(row, names, servers, memory));
+                        out.println(table.text(memory.name()));
+                        isGood &= !options.check() || table.reachesAim();
                     }
+                }
+            } finally {
+                for (LogServer server : servers.values()) {
+                    server.close();
                 }
             }
         }
@@ -90,9 +109,17 @@ public final class ServersBench {
         for (Map.Entry<String, Kind> kind : kinds.entrySet()) {
             if (options.takes(kind.getKey())) {
                 try {
-                    servers.put(kind.getKey(), kind.getValue().start().start(options.dir(), row, options.sizes(kind.getValue().best())));
+                    servers.put(
+                            kind.getKey(),
+                            kind.getValue()
+                                    .start()
+                                    .start(
+                                            options.dir(),
+                                            row,
+                                            options.sizes(kind.getValue().best())));
                 } catch (MissingServerException missing) {
-                    progress.println("=== SKIPPED " + kind.getKey() + ": " + missing.getMessage() + " ===");
+                    progress.println(
+                            "=== SKIPPED " + kind.getKey() + ": " + missing.getMessage() + " ===");
                 }
             }
         }
@@ -110,32 +137,23 @@ public final class ServersBench {
         }
     }
 
-    /**
-     * What each server found, one after the other; another one begins each round. Who fails once is out, since it may still be
-     * busy with what it did not manage.
-     */
-    private Map<String, List<double[]>> rounds(ServerRow row, Map<String, LogServer> servers, WarmMemory memory) throws Exception {
+    /** Returns the results of each server by round. A different server starts each round. */
+    private Map<String, List<double[]>> rounds(
+            ServerRow row, List<String> names, Map<String, LogServer> servers, WarmMemory memory)
+            throws Exception {
         Map<String, List<double[]>> found = new LinkedHashMap<>();
-        List<String> names = new ArrayList<>(servers.keySet());
         names.forEach(name -> found.put(name, new ArrayList<>()));
-        for (int round = 0; round <= options.rounds(); round++) {
+        Span span = new Span(options.seconds() / 10, options.seconds());
+        for (int round = 1; round <= options.rounds(); round++) {
             for (int i = 0; i < names.size(); i++) {
                 String name = names.get((round + i) % names.size());
-                if (!servers.containsKey(name)) {
-                    continue;
-                }
-                memory.giveToNextRun();
-                double[] values = round == 0
-                        ? warmUp(row, servers.get(name), name)
-                        : run(row, servers.get(name), new Span(options.seconds() / 10, options.seconds()), name);
-                memory.stop();
-                if (Double.isNaN(values[0])) {
-                    found.get(name).add(values);
-                    servers.remove(name).close();
-                    continue;
-                }
-                progress.printf(Locale.ROOT, "%s %s %s: %s%n", row.name(), round == 0 ? "warm-up" : "round " + round, name, ServerTable.values(values));
-                if (round > 0) {
+                if (servers.containsKey(name)) {
+                    memory.giveToNextRun();
+                    double[] values = takeTurn(row, servers, span, name);
+                    memory.stop();
+                    progress.printf(
+                            "%s round %d %s: %s%n",
+                            row.name(), round, name, ServerTable.values(values));
                     found.get(name).add(values);
                 }
             }
@@ -143,12 +161,23 @@ public final class ServersBench {
         return found;
     }
 
-    /** Only the node compiles its code while it works, and again when it first meets the end of a topic or a connection. */
-    private double[] warmUp(ServerRow row, LogServer server, String name) throws Exception {
+    /** Uses several runs, because a JVM recompiles code when a topic or a connection first ends. */
+    private void warmUp(ServerRow row, Map<String, LogServer> servers) throws Exception {
+        progress.println(row.name() + " warm-up");
         Span span = new Span(0, options.warmupSeconds() / WARM_UP_RUNS);
-        double[] values = run(row, server, span, name);
-        for (int i = 1; i < WARM_UP_RUNS && name.equals(ServerTable.OURS) && !Double.isNaN(values[0]); i++) {
-            values = run(row, server, span, name);
+        for (int i = 0; i < WARM_UP_RUNS; i++) {
+            for (String name : List.copyOf(servers.keySet())) {
+                takeTurn(row, servers, span, name);
+            }
+        }
+    }
+
+    /** Removes a server that fails, since its backlog could slow down the others. */
+    private double[] takeTurn(ServerRow row, Map<String, LogServer> servers, Span span, String name)
+            throws Exception {
+        double[] values = run(row, servers.get(name), span, name);
+        if (Double.isNaN(values[0])) {
+            servers.remove(name).close();
         }
         return values;
     }
@@ -158,13 +187,15 @@ public final class ServersBench {
         boolean isFilled = row.fill().entries() > 0;
         String log = isFilled ? FILLED : "t" + ++logs;
         Timer timer = new Timer("run-timer", true);
-        timer.schedule(new TimerTask() {
-            @Override
-            public void run() {
-                progress.println(row.name() + " " + name + " takes too long and is ended");
-                server.kill();
-            }
-        }, (long) (1_000 * (RUN_SECONDS_MAX + 2 * span.seconds())));
+        timer.schedule(
+                new TimerTask() {
+                    @Override
+                    public void run() {
+                        progress.println(row.name() + " " + name + " takes too long and is ended");
+                        server.kill();
+                    }
+                },
+                (long) (1_000 * (RUN_SECONDS_MAX + 2 * span.seconds())));
         try (LogConnection connection = server.connect()) {
             if (isFilled) {
                 return row.measurement().run(server, log, span);
@@ -174,21 +205,14 @@ public final class ServersBench {
                 return row.measurement().run(server, log, span);
             } finally {
                 connection.delete(log);
-                sync();
+                Machine.sync();
             }
         } catch (IOException | IllegalStateException failed) {
             progress.println(row.name() + " " + name + " failed: " + failed.getMessage());
-            isGood = false;
+            isGood &= name.equals(Build.BASELINE);
             return row.metrics().stream().mapToDouble(metric -> Double.NaN).toArray();
         } finally {
             timer.cancel();
-        }
-    }
-
-    /** What one server has left to the disk is not to slow down the next one. */
-    private static void sync() throws IOException, InterruptedException {
-        if (Files.isExecutable(Path.of("/bin/sync"))) {
-            new ProcessBuilder("/bin/sync").start().waitFor();
         }
     }
 }

@@ -1,8 +1,11 @@
 package io.walrus.bench.servers;
 
+import io.walrus.bench.Build;
+import io.walrus.bench.machine.WarmMemory;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /** The command line, parsed and with its defaults. */
 final class ServersOptions {
@@ -11,12 +14,13 @@ final class ServersOptions {
             usage: servers [options]   one node beside Redis Streams and NATS JetStream
               --rows a,b       only these rows; --list names them
               --servers a,b    only these of walrus, redis, nats
-              --rounds N       alternating rounds (3)
+              --baseline DIR   add the Walrus of this built checkout as a competitor
+              --rounds N       alternating rounds (5)
               --seconds S      measured time of each run (4)
-              --warmup S       time that the node works before each row, so that its code is compiled; the peers work a quarter of it (20)
+              --warmup S       load on each server before each row (20)
               --in-flight N    appends in flight in the pipelined rows (what suits each server best)
               --take N         entries that a worker takes at once (likewise)
-              --warm-gib N     memory kept touched and given to a run as it takes it, so that nobody pays for first use (0)
+              --warm-gib N,N   GiB of memory to keep warm; 0 is cold, and 0,3 measures both (0)
               --dir DIR        where the servers write (target/bench-data)
               --jfr            a flight recording of the node for each row, in target/bench-results
               --quick          1 round of 1 s: a smoke test, not a measurement
@@ -26,12 +30,13 @@ final class ServersOptions {
 
     private List<String> rows = List.of();
     private List<String> servers = List.of();
-    private int rounds = 3;
+    private int rounds = 5;
     private double seconds = 4;
     private double warmupSeconds = 20;
     private int inFlight;
     private int taken;
-    private int warmGib;
+    private List<Integer> warmGib = List.of(0);
+    private Optional<Build> baseline = Optional.empty();
     private Path dir = Path.of("target", "bench-data");
     private boolean jfr;
     private boolean check;
@@ -64,7 +69,7 @@ final class ServersOptions {
                 rounds = 1;
                 seconds = 1;
                 warmupSeconds = 1;
-                warmGib = 0;
+                warmGib = List.of(0);
             }
             default -> {
                 if (value == null) {
@@ -87,7 +92,8 @@ final class ServersOptions {
             case "--warmup" -> warmupSeconds = Double.parseDouble(value);
             case "--in-flight" -> inFlight = Integer.parseInt(value);
             case "--take" -> taken = Integer.parseInt(value);
-            case "--warm-gib" -> warmGib = Integer.parseInt(value);
+            case "--warm-gib" -> warmGib = WarmMemory.parseSizes(value);
+            case "--baseline" -> baseline = Optional.of(Build.in(value));
             case "--dir" -> dir = Path.of(value);
             default -> throw new IllegalArgumentException("unknown option: " + name);
         }
@@ -100,7 +106,7 @@ final class ServersOptions {
     }
 
     boolean takes(String server) {
-        return servers.isEmpty() || servers.contains(server);
+        return servers.isEmpty() || servers.contains(server) || server.equals(Build.BASELINE);
     }
 
     int rounds() {
@@ -119,7 +125,11 @@ final class ServersOptions {
         return best.with(inFlight, taken);
     }
 
-    int warmGib() {
+    Optional<Build> baseline() {
+        return baseline;
+    }
+
+    List<Integer> warmGib() {
         return warmGib;
     }
 

@@ -36,6 +36,9 @@ final class Figures {
 
     private record Cell(Run run, Row row) {}
 
+    /** The longest failover that Walrus may take, as a multiple of that with one topic. */
+    private static final double FAILOVER_RATIO_MAX = 2;
+
     private final Map<Cell, List<Double>> values = new HashMap<>();
     private final Map<Cell, List<String>> failures = new HashMap<>();
 
@@ -51,16 +54,49 @@ final class Figures {
     /** Returns a Markdown table of medians, each with its minimum and maximum. */
     String table(String server, List<Integer> topicCounts) {
         List<Run> runs = topicCounts.stream().map(topics -> new Run(server, topics)).toList();
-        StringBuilder table = new StringBuilder("### " + server + "\n\n");
+        return render(server, runs, this::text)
+                + line(
+                        "failover ÷ that of one topic",
+                        runs,
+                        run -> failoverRatios(run).text("%.2f"))
+                + line(
+                        "restart ÷ that of an empty node",
+                        runs,
+                        run -> ratios(Row.RESTART, run, new Run(server, 0)).text("%.2f"));
+    }
+
+    /** Returns a table of Walrus's figures divided by those of another system. */
+    String comparison(String other, List<Integer> topicCounts) {
+        return render(
+                "walrus ÷ " + other,
+                topicCounts.stream().map(topics -> new Run("walrus", topics)).toList(),
+                cell ->
+                        ratios(cell.row(), cell.run(), new Run(other, cell.run().topics()))
+                                .text("%.2f"));
+    }
+
+    boolean reachesTarget(List<Integer> topicCounts) {
+        return topicCounts.stream()
+                .filter(topics -> topics > 1)
+                .allMatch(
+                        topics ->
+                                failoverRatios(new Run("walrus", topics)).median()
+                                        <= FAILOVER_RATIO_MAX);
+    }
+
+    private Spread failoverRatios(Run run) {
+        return ratios(Row.FAILOVER, run, new Run(run.server(), 1));
+    }
+
+    private String render(String title, List<Run> runs, Function<Cell, String> text) {
+        StringBuilder table = new StringBuilder("### " + title + "\n\n");
         table.append(line("Topics", runs, run -> String.format(Locale.ROOT, "%,d", run.topics())));
         table.append("|---|").append("---:|".repeat(runs.size())).append('\n');
         for (Row row : Row.values()) {
-            table.append(line(row.title, runs, run -> text(new Cell(run, row))));
+            if (runs.stream().anyMatch(run -> !text(new Cell(run, row)).isEmpty())) {
+                table.append(line(row.title, runs, run -> text.apply(new Cell(run, row))));
+            }
         }
-        table.append(
-                line("failover ÷ that of one topic", runs, run -> ratio(run, Row.FAILOVER, 1)));
-        table.append(
-                line("restart ÷ that of an empty node", runs, run -> ratio(run, Row.RESTART, 0)));
         return table.toString();
     }
 
@@ -73,34 +109,27 @@ final class Figures {
     private String text(Cell cell) {
         List<String> parts = new ArrayList<>();
         if (values.containsKey(cell)) {
-            Spread spread = spread(cell);
-            String format = cell.row().format;
-            parts.add(
-                    String.format(
-                            Locale.ROOT,
-                            format + " (" + format + "–" + format + ")",
-                            spread.median(),
-                            spread.min(),
-                            spread.max()));
+            parts.add(Spread.of(scores(cell)).text(cell.row().format));
         }
         parts.addAll(failures.getOrDefault(cell, List.of()));
         return String.join("; ", parts);
     }
 
     /** The ratio is left out if a round failed, because the remaining rounds would flatter it. */
-    private String ratio(Run run, Row row, int referenceTopics) {
-        Cell cell = new Cell(run, row);
-        Cell reference = new Cell(new Run(run.server(), referenceTopics), row);
-        double ratio = spread(cell).median() / spread(reference).median();
-        return Double.isNaN(ratio) || failures.containsKey(cell) || failures.containsKey(reference)
-                ? ""
-                : String.format(Locale.ROOT, "%.2f", ratio);
+    private Spread ratios(Row row, Run run, Run reference) {
+        boolean hasFailed =
+                failures.keySet().stream()
+                        .anyMatch(
+                                cell ->
+                                        cell.row().compareTo(row) <= 0
+                                                && (cell.run().equals(run)
+                                                        || cell.run().equals(reference)));
+        return hasFailed
+                ? Spread.of(List.of())
+                : Spread.ofRatios(scores(new Cell(run, row)), scores(new Cell(reference, row)));
     }
 
-    private Spread spread(Cell cell) {
-        return Spread.of(
-                values.getOrDefault(cell, List.of()).stream()
-                        .mapToDouble(Double::doubleValue)
-                        .toArray());
+    private List<Double> scores(Cell cell) {
+        return values.getOrDefault(cell, List.of());
     }
 }

@@ -98,22 +98,37 @@ final class Scenario {
         if (!time(Row.CREATE, this::createAndWrite)) {
             return false;
         }
-        measureIdle();
+        if (options.isFailoverOnly) {
+            Thread.sleep(options.settle.toMillis());
+        } else {
+            measureIdle();
+        }
         AtomicInteger leader = new AtomicInteger();
         within(options.limit, () -> leader.set(cluster.leaderOf(topics.get(0))));
         int victim = leader.get();
         progress.accept("killing node " + (victim + 1));
         if (!time(
-                        Row.FAILOVER,
-                        () -> {
-                            kill(victim);
-                            write(2);
-                        })
-                || !time(Row.READ, () -> forAllTopics(Scenario::readFirst))
+                Row.FAILOVER,
+                () -> {
+                    kill(victim);
+                    write(2);
+                })) {
+            return false;
+        }
+        if (options.isFailoverOnly) {
+            verifyAll();
+            return true;
+        }
+        if (!time(Row.READ, () -> forAllTopics(Scenario::readFirst))
                 || !time(Row.RESTART, () -> cluster.restart(victim))) {
             return false;
         }
         boolean isRepaired = time(Row.REPAIR, this::awaitReplicas);
+        verifyAll();
+        return isRepaired;
+    }
+
+    private void verifyAll() throws InterruptedException, ExecutionException, IOException {
         try {
             within(options.limit, () -> forAllTopics(Scenario::verify));
         } catch (TimeoutException late) {
@@ -123,7 +138,6 @@ final class Scenario {
                     late);
         }
         progress.accept("verified " + 2 * topics.size() + " acknowledged entries");
-        return isRepaired;
     }
 
     private void createAndWrite() throws Exception {

@@ -1,11 +1,13 @@
 package io.walrus.bench.topics;
 
+import io.walrus.bench.Build;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.wire.NatsCluster;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -31,14 +33,7 @@ public final class TopicsBench {
         if (!NatsCluster.isAvailable() && servers.remove("nats")) {
             progress.println("skipping nats: install nats-server, or go to build it");
         }
-        // An interrupted run leaves no server behind.
-        Runtime.getRuntime()
-                .addShutdownHook(
-                        new Thread(
-                                () ->
-                                        ProcessHandle.current()
-                                                .descendants()
-                                                .forEach(ProcessHandle::destroyForcibly)));
+        options.baseline.ifPresent(build -> servers.add(Build.BASELINE));
         Files.createDirectories(options.results);
         StringBuilder report = new StringBuilder(Machine.describe(options.dir));
         report.append("\nCommand: `").append(String.join(" ", args)).append("`\n");
@@ -46,8 +41,10 @@ public final class TopicsBench {
         Figures figures = new Figures();
         boolean isGood = true;
         for (int round = 1; round <= options.rounds; round++) {
+            List<String> order = new ArrayList<>(servers);
+            Collections.rotate(order, 1 - round);
             for (int topics : options.topicCounts()) {
-                for (String server : servers) {
+                for (String server : order) {
                     String name = server + "-" + topics + "-topics-round-" + round;
                     try (TopicCluster cluster = cluster(server, name, options)) {
                         Scenario scenario =
@@ -64,6 +61,12 @@ public final class TopicsBench {
         }
         servers.forEach(
                 server -> report.append('\n').append(figures.table(server, options.topicCounts())));
+        for (String other : servers) {
+            if (servers.contains("walrus") && !other.equals("walrus")) {
+                report.append('\n').append(figures.comparison(other, options.topicCounts()));
+            }
+        }
+        isGood &= !options.check || figures.reachesTarget(options.topicCounts());
         out.print(report);
         Path file = options.results.resolve("topics-" + System.currentTimeMillis() + ".md");
         Files.writeString(file, report);
@@ -76,7 +79,8 @@ public final class TopicsBench {
         return switch (server) {
             case "nats" -> new NatsTopics(options);
             case "kafka" -> new KafkaTopics(name, options);
-            default -> new WalrusTopics(name, options);
+            case Build.BASELINE -> new WalrusTopics(options.baseline.orElseThrow(), name, options);
+            default -> new WalrusTopics(Build.current(), name, options);
         };
     }
 }

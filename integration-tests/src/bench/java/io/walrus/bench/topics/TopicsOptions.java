@@ -1,9 +1,11 @@
 package io.walrus.bench.topics;
 
+import io.walrus.bench.Build;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The command line of the {@code topics} suite. The fields do not change after parsing. */
@@ -15,7 +17,10 @@ final class TopicsOptions {
               --topics N,N      the numbers of topics (1000,10000)
               --no-references   do not add the runs with no topic and with one topic
               --servers a,b     only these of walrus, nats, kafka
-              --rounds N        interleaved rounds (3)
+              --baseline DIR    add the Walrus of this built checkout as a competitor
+              --rounds N        alternating rounds (5)
+              --failover-only   only create the topics, settle, fail over and verify
+              --check           exit with 1 if a failover takes over twice as long as with one topic
               --limit S         time limit of each step (120)
               --settle S        pause before the idle measurement (10)
               --idle S          duration of the idle measurement (10)
@@ -26,11 +31,14 @@ final class TopicsOptions {
             """;
 
     List<String> servers = SERVERS;
-    int rounds = 3;
+    int rounds = 5;
     Duration limit = Duration.ofMinutes(2);
     Duration settle = Duration.ofSeconds(10);
     Duration idle = Duration.ofSeconds(10);
     boolean warmsUp = true;
+    boolean isFailoverOnly;
+    boolean check;
+    Optional<Build> baseline = Optional.empty();
     boolean usesClassArchive = true;
     Path dir = Path.of("target", "bench-data");
     Path results = Path.of("target", "bench-results");
@@ -45,6 +53,11 @@ final class TopicsOptions {
             switch (name) {
                 case "--no-references" -> hasReferences = false;
                 case "--no-warm-up" -> warmsUp = false;
+                case "--check" -> check = true;
+                case "--failover-only" -> {
+                    isFailoverOnly = true;
+                    usesClassArchive = false;
+                }
                 case "--quick" -> {
                     topics = List.of(20);
                     rounds = 1;
@@ -83,6 +96,7 @@ final class TopicsOptions {
             case "--limit" -> limit = Duration.ofSeconds(number(name, value, 1));
             case "--settle" -> settle = Duration.ofSeconds(number(name, value, 0));
             case "--idle" -> idle = Duration.ofSeconds(number(name, value, 1));
+            case "--baseline" -> baseline = Optional.of(Build.in(value));
             case "--dir" -> dir = Path.of(value);
             case "--results" -> results = Path.of(value);
             default -> throw new IllegalArgumentException("unknown option: " + name);
@@ -99,7 +113,8 @@ final class TopicsOptions {
 
     /** Returns the number of topics of each run, in ascending order. */
     List<Integer> topicCounts() {
-        return Stream.concat(topics.stream(), hasReferences ? Stream.of(0, 1) : Stream.empty())
+        Stream<Integer> references = isFailoverOnly ? Stream.of(1) : Stream.of(0, 1);
+        return Stream.concat(topics.stream(), hasReferences ? references : Stream.empty())
                 .distinct()
                 .sorted()
                 .toList();

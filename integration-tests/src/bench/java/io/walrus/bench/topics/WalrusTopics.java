@@ -1,10 +1,10 @@
 package io.walrus.bench.topics;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.bench.Build;
 import io.walrus.bench.wire.Driver;
 import io.walrus.bench.wire.Peers;
 import io.walrus.bench.wire.Server;
-import io.walrus.it.process.WalrusJar;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +29,7 @@ final class WalrusTopics implements TopicCluster {
     private static final Duration ARCHIVE_LIMIT = Duration.ofSeconds(90);
     private static final Set<String> RETRIED = Set.of("NO_LEADER", "BUSY", "TIMED_OUT", "UNKNOWN");
 
+    private final Build build;
     private final String name;
     private final TopicsOptions options;
     private final Path dir;
@@ -36,12 +37,13 @@ final class WalrusTopics implements TopicCluster {
     private final int[] ports = Peers.freePortPairs(NODES);
     private final List<Server> nodes = new CopyOnWriteArrayList<>();
 
-    WalrusTopics(String name, TopicsOptions options) throws IOException {
+    WalrusTopics(Build build, String name, TopicsOptions options) throws IOException {
+        this.build = build;
         this.name = name;
         this.options = options;
         this.dir = Files.createTempDirectory(options.dir, "walrus").toAbsolutePath();
         // Each build gets its own cache, so that any archive in it belongs to this jar.
-        Path jar = WalrusJar.path();
+        Path jar = build.jar();
         this.cache =
                 options.dir
                         .resolve(
@@ -55,7 +57,9 @@ final class WalrusTopics implements TopicCluster {
     public void start() throws Exception {
         for (int node = 0; node < NODES; node++) {
             nodes.add(launch(node));
-            nodes.get(node).awaitReady();
+        }
+        for (Server node : nodes) {
+            node.awaitReady();
         }
         while (ask(0, "METRICS").getJsonObject("replication", new JsonObject()).size() < NODES) {
             Thread.sleep(100);
@@ -105,6 +109,7 @@ final class WalrusTopics implements TopicCluster {
             flags.addAll(List.of("--warm-up", "0"));
         }
         return Server.launch(
+                build,
                 flags,
                 Map.of("XDG_CACHE_HOME", options.usesClassArchive ? cache.toString() : "/dev/null"),
                 options.results.resolve(name + "-node" + (node + 1) + ".log"));

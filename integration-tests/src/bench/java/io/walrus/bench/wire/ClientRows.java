@@ -7,7 +7,6 @@ import io.walrus.client.TopicWriter;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,50 +32,85 @@ final class ClientRows {
     }
 
     private static WireRow writer() {
-        return new WireRow("writer", "entries of 1 KiB through a TopicWriter, one connection, 1,000 in flight, no sync, one node for all runs", "entries/s", OneNode::new, List.of(0.8), false);
+        return new WireRow(
+                "writer",
+                "entries of 1 KiB through a TopicWriter, one connection, 1,000 in flight, no sync, one node for all runs",
+                "entries/s",
+                OneNode::new,
+                List.of(0.8),
+                false);
     }
 
     /** What an application gets in its first seconds: whoever has more code has more to compile. */
     private static WireRow freshWriter() {
         Map<String, WireRow.Script> who = new LinkedHashMap<>();
-        who.put("walrus client", setting -> {
-            try (Server node = node(setting.dir()); Connected client = new Connected(node)) {
-                return client.score(setting, "t");
-            }
-        });
-        who.put("bare socket", setting -> {
-            try (Server node = node(setting.dir()); Driver driver = new Driver(node.port())) {
-                return score(driver, setting, "t");
-            }
-        });
-        return new WireRow("writer-fresh", "the same with a fresh node for each run, and a fresh client", "entries/s", who, List.of(), false);
+        who.put(
+                "walrus client",
+                setting -> {
+                    try (Server node = node(setting);
+                            Connected client = new Connected(node)) {
+                        return client.score(setting, "t");
+                    }
+                });
+        who.put(
+                "bare socket",
+                setting -> {
+                    try (Server node = node(setting);
+                            Driver driver = new Driver(node.port())) {
+                        return score(driver, setting, "t");
+                    }
+                });
+        return new WireRow(
+                "writer-fresh",
+                "the same with a fresh node for each run, and a fresh client",
+                "entries/s",
+                who,
+                List.of(),
+                false);
     }
 
     /**
-     * Its segments end in no run: a node syncs what it seals, and whoever is there then would measure the disk. And it has
-     * a minute for the DELETE between two runs, whose sync may stand behind gigabytes that a slow disk has yet to take.
+     * Its segments end in no run: a node syncs what it seals, and whoever is there then would
+     * measure the disk. And it has a minute for the DELETE between two runs, whose sync may stand
+     * behind gigabytes that a slow disk has yet to take.
      */
-    private static Server node(Path dir) throws IOException {
+    private static Server node(WireBench.Setting setting) throws IOException {
         return Server.node(
-                dir,
-                Map.of("WALRUS_MAX_SEGMENT_ENTRIES", "1000000000", "WALRUS_MAX_SEGMENT_BYTES", "1000000000000", "WALRUS_RPC_TIMEOUT_MS", "60000"),
-                "--fsync", "none");
+                setting,
+                Map.of(
+                        "WALRUS_MAX_SEGMENT_ENTRIES",
+                        "1000000000",
+                        "WALRUS_MAX_SEGMENT_BYTES",
+                        "1000000000000",
+                        "WALRUS_RPC_TIMEOUT_MS",
+                        "60000"),
+                "--fsync",
+                "none");
     }
 
-    private static double score(Driver driver, WireBench.Setting setting, String topic) throws Exception {
+    private static double score(Driver driver, WireBench.Setting setting, String topic)
+            throws Exception {
         driver.ask("REGISTER " + topic);
-        return Load.perSecond(1, setting, (thread, clock, done) -> driver.pipeline(Driver.frame("PUT", topic), IN_FLIGHT, clock.start(), done));
+        return Load.perSecond(
+                1,
+                setting,
+                (thread, clock, done) ->
+                        driver.pipeline(
+                                Driver.frame("PUT", topic), IN_FLIGHT, clock.start(), done));
     }
 
-    /** One node, one client and one socket for all runs; each run has a topic of its own, whose files go behind it. */
+    /**
+     * One node, one client and one socket for all runs; each run has a topic of its own, whose
+     * files go behind it.
+     */
     private static final class OneNode implements WireRow.Stage {
         private final Server node;
         private final Connected client;
         private final Driver driver;
         private int runs;
 
-        OneNode(Path dir) throws IOException {
-            node = node(dir);
+        OneNode(WireBench.Setting setting) throws IOException {
+            node = node(setting);
             client = new Connected(node);
             driver = new Driver(node.port());
         }
@@ -85,7 +119,9 @@ final class ClientRows {
         public Map<String, WireRow.Script> participants() {
             Map<String, WireRow.Script> who = new LinkedHashMap<>();
             who.put("walrus client", setting -> onOwnTopic(topic -> client.score(setting, topic)));
-            who.put("bare socket", setting -> onOwnTopic(topic -> ClientRows.score(driver, setting, topic)));
+            who.put(
+                    "bare socket",
+                    setting -> onOwnTopic(topic -> ClientRows.score(driver, setting, topic)));
             return who;
         }
 
@@ -119,16 +155,24 @@ final class ClientRows {
     private static WireRow follower() {
         Map<String, WireRow.Script> who = new LinkedHashMap<>();
         who.put("walrus client", ClientRows::follow);
-        return new WireRow("follower", "entries that a TopicReader had when the writer stopped, of all that were written meanwhile on a bare socket, 100 in flight", "part", who, List.of(0.95), false);
+        return new WireRow(
+                "follower",
+                "entries that a TopicReader had when the writer stopped, of all that were written meanwhile on a bare socket, 100 in flight",
+                "part",
+                who,
+                List.of(0.95),
+                false);
     }
 
     private static double follow(WireBench.Setting setting) throws Exception {
-        try (Server node = node(setting.dir());
+        try (Server node = node(setting);
                 Driver driver = new Driver(node.port());
                 Connected client = new Connected(node)) {
             driver.ask("REGISTER t");
             AtomicLong read = new AtomicLong();
-            client.client.reader("t", new TopicReaderOptions()).handler(entry -> read.incrementAndGet());
+            client.client
+                    .reader("t", new TopicReaderOptions())
+                    .handler(entry -> read.incrementAndGet());
             long before = write(driver, setting.warmupSeconds());
             while (read.get() < before) {
                 LockSupport.parkNanos(LOOK_NANOS);
@@ -140,7 +184,11 @@ final class ClientRows {
 
     private static long write(Driver driver, double seconds) throws IOException {
         AtomicLong written = new AtomicLong();
-        driver.pipeline(Driver.frame("PUT", "t"), FOLLOWED_IN_FLIGHT, System.nanoTime() + Load.nanos(seconds), written::addAndGet);
+        driver.pipeline(
+                Driver.frame("PUT", "t"),
+                FOLLOWED_IN_FLIGHT,
+                System.nanoTime() + Load.nanos(seconds),
+                written::addAndGet);
         return written.get();
     }
 
@@ -151,29 +199,43 @@ final class ClientRows {
         private final Buffer payload = Buffer.buffer(new byte[1024]);
 
         Connected(Server node) {
-            client = WalrusClient.create(vertx, new WalrusClientOptions().setAddresses("127.0.0.1:" + node.port()));
+            client =
+                    WalrusClient.create(
+                            vertx,
+                            new WalrusClientOptions().setAddresses("127.0.0.1:" + node.port()));
         }
 
         double score(WireBench.Setting setting, String topic) throws Exception {
             client.register(topic).toCompletionStage().toCompletableFuture().join();
-            return Load.perSecond(1, setting, (thread, clock, done) -> write(topic, clock.start(), done));
+            return Load.perSecond(
+                    1, setting, (thread, clock, done) -> write(topic, clock.start(), done));
         }
 
-        /** Writes from the event loop until the deadline, as an application would, with the stream's own back-pressure. */
+        /**
+         * Writes from the event loop until the deadline, as an application would, with the stream's
+         * own back-pressure.
+         */
         private void write(String topic, long deadlineNanos, LongConsumer done) {
             CompletableFuture<Void> over = new CompletableFuture<>();
-            vertx.runOnContext(start -> {
-                TopicWriter writer = client.writer(topic);
-                writer.setWriteQueueMaxSize(IN_FLIGHT * QUEUED_BYTES);
-                writer.exceptionHandler(over::completeExceptionally);
-                go(writer, deadlineNanos, done, over);
-            });
+            vertx.runOnContext(
+                    start -> {
+                        TopicWriter writer = client.writer(topic);
+                        writer.setWriteQueueMaxSize(IN_FLIGHT * QUEUED_BYTES);
+                        writer.exceptionHandler(over::completeExceptionally);
+                        go(writer, deadlineNanos, done, over);
+                    });
             over.join();
         }
 
-        private void go(TopicWriter writer, long deadlineNanos, LongConsumer done, CompletableFuture<Void> over) {
+        private void go(
+                TopicWriter writer,
+                long deadlineNanos,
+                LongConsumer done,
+                CompletableFuture<Void> over) {
             if (System.nanoTime() - deadlineNanos >= 0) {
-                writer.end().onSuccess(ended -> over.complete(null)).onFailure(over::completeExceptionally);
+                writer.end()
+                        .onSuccess(ended -> over.complete(null))
+                        .onFailure(over::completeExceptionally);
                 return;
             }
             while (!writer.writeQueueFull()) {
@@ -184,7 +246,11 @@ final class ClientRows {
 
         @Override
         public void close() {
-            client.close().eventually(vertx::close).toCompletionStage().toCompletableFuture().join();
+            client.close()
+                    .eventually(vertx::close)
+                    .toCompletionStage()
+                    .toCompletableFuture()
+                    .join();
         }
     }
 }

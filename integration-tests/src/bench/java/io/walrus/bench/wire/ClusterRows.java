@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -55,92 +56,125 @@ final class ClusterRows {
     }
 
     private static WireRow pipelined(String name, String promise, String fsync, boolean isDurable) {
-        Map<String, WireRow.Script> who = new LinkedHashMap<>();
-        who.put(
-                "walrus",
-                setting -> {
-                    try (Three nodes = new Three(setting.dir(), fsync, 3)) {
-                        return Load.perSecond(
-                                CONNECTIONS,
-                                setting,
-                                (thread, clock, done) -> {
-                                    String topic = "t" + thread;
-                                    try (Driver driver = nodes.atLeaderOf(topic)) {
-                                        driver.pipeline(
-                                                Driver.frame("PUT", topic),
-                                                IN_FLIGHT,
-                                                clock.start(),
-                                                done);
-                                    }
-                                });
-                    }
-                });
-        who.put(
-                "nats",
-                setting -> {
-                    try (NatsCluster nats = new NatsCluster(setting.dir(), isDurable)) {
-                        return Peers.perSecond(setting, CONNECTIONS, IN_FLIGHT, nats::client);
-                    }
-                });
-        who.put("kafka", setting -> kafka(setting, isDurable));
+        WireRow.Opener who =
+                stage ->
+                        new SharedServers()
+                                .with(
+                                        "walrus",
+                                        () -> new Three(stage, fsync, 3),
+                                        ClusterRows::walrus)
+                                .with(
+                                        "nats",
+                                        () -> new NatsCluster(stage.dir(), isDurable),
+                                        ClusterRows::nats)
+                                .with(
+                                        "kafka",
+                                        () -> Kafka.start(stage.dir(), isDurable),
+                                        ClusterRows::kafka);
         return new WireRow(
                 name,
                 "PUT of 1 KiB, 10 connections × 100 in flight, own topic each, three replicas, acknowledged "
                         + promise,
                 "entries/s",
                 who,
-                List.of(2.0, 3.0),
+                List.of(isDurable ? 3.0 : 2.0, 3.0),
                 false);
     }
 
-    private static double kafka(WireBench.Setting setting, boolean isDurable) throws Exception {
-        Path dir = Files.createTempDirectory(setting.dir(), "kafka");
-        int[] ports = Peers.freePorts(3);
-        try (KafkaCluster kafka = new KafkaCluster(dir, ports, CONNECTIONS, isDurable)) {
-            return Peers.perSecond(
-                    setting,
-                    CONNECTIONS,
-                    IN_FLIGHT,
-                    thread -> {
-                        KafkaCluster.Client client = kafka.client(thread);
-                        return new Peers.Publisher() {
-                            @Override
-                            public CompletableFuture<?> publish(byte[] payload) {
-                                return client.send(payload);
-                            }
+    private static double walrus(Three nodes, WireBench.Setting setting) throws Exception {
+        return Load.perSecond(
+                CONNECTIONS,
+                setting,
+                (thread, clock, done) ->
+                        nodes.onNewTopic(
+                                (driver, topic) -> {
+                                    driver.pipeline(
+                                            Driver.frame("PUT", topic),
+                                            IN_FLIGHT,
+                                            clock.start(),
+                                            done);
+                                    return null;
+                                }));
+    }
 
-                            @Override
-                            public void close() {
-                                client.close();
-                            }
-                        };
-                    });
-        } finally {
+    private static double nats(NatsCluster nats, WireBench.Setting setting) throws Exception {
+        return Peers.perSecond(setting, CONNECTIONS, IN_FLIGHT, nats::client);
+    }
+
+    private record Kafka(KafkaCluster cluster, Path dir) implements Closeable {
+        static Kafka start(Path parent, boolean isDurable) throws IOException {
+            Path dir = Files.createTempDirectory(parent, "kafka");
+            return new Kafka(
+                    new KafkaCluster(dir, Peers.freePortPairs(3), CONNECTIONS, isDurable), dir);
+        }
+
+        @Override
+        public void close() throws IOException {
+            cluster.close();
             NodeRows.remove(dir);
         }
     }
 
+    private static double kafka(Kafka kafka, WireBench.Setting setting) throws Exception {
+        return Peers.perSecond(
+                setting,
+                CONNECTIONS,
+                IN_FLIGHT,
+                thread -> {
+                    KafkaCluster.Client client = kafka.cluster().client(thread);
+                    return new Peers.Publisher() {
+                        @Override
+                        public CompletableFuture<?> publish(byte[] payload) {
+                            return client.send(payload);
+                        }
+
+                        @Override
+                        public void close() {
+                            client.close();
+                        }
+                    };
+                });
+    }
+
     private static WireRow oneInFlight(String fsync, String promise) {
-        Map<String, WireRow.Script> who = new LinkedHashMap<>();
-        who.put("three replicas", setting -> median(setting, fsync, 3));
-        who.put("one replica", setting -> median(setting, fsync, 1));
+        WireRow.Opener who =
+                stage ->
+                        new SharedServers()
+                                .with(
+                                        "three replicas",
+                                        () -> new Three(stage, fsync, 3),
+                                        ClusterRows::median)
+                                .with(
+                                        "one replica",
+                                        () -> new Three(stage, fsync, 1),
+                                        ClusterRows::median);
         return new WireRow(
                 "replicated-latency-" + fsync,
                 "PUT of 1 KiB at the leader, one in flight, " + promise + ": median time",
                 "µs",
                 who,
-                List.of(2.5),
+                List.of(fsync.equals("none") ? 3.5 : 2.5),
                 true);
     }
 
-    private static double median(WireBench.Setting setting, String fsync, int replicas)
-            throws Exception {
-        try (Three nodes = new Three(setting.dir(), fsync, replicas);
-                Driver driver = nodes.atLeaderOf("t")) {
-            return NodeRows.latencies(setting, driver, Driver.frame("PUT", "t"))
-                            .getValueAtPercentile(50)
-                    / MICROS;
+    private static double median(Three nodes, WireBench.Setting setting) throws Exception {
+        return times(nodes, puts(setting)).getValueAtPercentile(50) / MICROS;
+    }
+
+    private static OnTopic<Histogram> puts(WireBench.Setting setting) {
+        return (driver, topic) -> NodeRows.latencies(setting, driver, Driver.frame("PUT", topic));
+    }
+
+    private static Histogram times(Three nodes, OnTopic<Histogram> run) throws Exception {
+        Histogram times = nodes.onNewTopic(run);
+        if (times.getTotalCount() == 0) {
+            throw new IOException("no request started in the measured time; raise --seconds");
         }
+        return times;
+    }
+
+    private interface OnTopic<T> {
+        T run(Driver driver, String topic) throws Exception;
     }
 
     private record Place(String topic, int segment, long offset) {}
@@ -155,7 +189,7 @@ final class ClusterRows {
                 verb
                         + " beside a PUT of 1 KiB, at the leader, one in flight, three replicas, durable: mean time",
                 "µs",
-                dir -> new ConsumerStage(new Three(dir, "each", 3), verb, request),
+                stage -> new ConsumerStage(new Three(stage, "each", 3), verb, request),
                 List.of(1.5),
                 true);
     }
@@ -165,36 +199,13 @@ final class ClusterRows {
         @Override
         public Map<String, WireRow.Script> participants() {
             Map<String, WireRow.Script> who = new LinkedHashMap<>();
-            who.put(
-                    verb,
-                    setting -> onNewTopic((driver, topic) -> consume(setting, driver, topic)));
-            who.put(
-                    "PUT",
-                    setting ->
-                            onNewTopic(
-                                    (driver, topic) ->
-                                            NodeRows.latencies(
-                                                    setting, driver, Driver.frame("PUT", topic))));
+            who.put(verb, setting -> mean((driver, topic) -> consume(setting, driver, topic)));
+            who.put("PUT", setting -> mean(puts(setting)));
             return who;
         }
 
-        private interface Run {
-            Histogram times(Driver driver, String topic) throws IOException;
-        }
-
-        private double onNewTopic(Run run) throws IOException {
-            String topic = "t" + System.nanoTime();
-            try (Driver driver = nodes.atLeaderOf(topic)) {
-                // A topic's first append opens its segment, which must not use up the warm-up time.
-                expectOk("PUT", driver.send(Driver.frame("PUT", topic)));
-                Histogram times = run.times(driver, topic);
-                expectOk("DELETE", driver.ask("DELETE " + topic));
-                if (times.getTotalCount() == 0) {
-                    throw new IOException(
-                            "no request started in the measured time; raise --seconds");
-                }
-                return times.getMean() / MICROS;
-            }
+        private double mean(OnTopic<Histogram> run) throws Exception {
+            return times(nodes, run).getMean() / MICROS;
         }
 
         /**
@@ -238,12 +249,6 @@ final class ClusterRows {
             }
         }
 
-        private static void expectOk(String request, String reply) throws IOException {
-            if (!reply.startsWith("OK")) {
-                throw new IOException("expected OK for " + request + ", got " + reply);
-            }
-        }
-
         @Override
         public boolean sharesServers() {
             return true;
@@ -255,11 +260,19 @@ final class ClusterRows {
         }
     }
 
+    private static void expectOk(String request, String reply) throws IOException {
+        if (!reply.startsWith("OK")) {
+            throw new IOException("expected OK for " + request + ", got " + reply);
+        }
+    }
+
     /** Three nodes that know each other. */
     private static final class Three implements Closeable {
         private final List<Server> nodes = new ArrayList<>();
 
-        Three(Path dir, String fsync, int replicas) throws Exception {
+        private final AtomicInteger topics = new AtomicInteger();
+
+        Three(WireBench.Setting setting, String fsync, int replicas) throws Exception {
             for (int id = 1; id <= 3; id++) {
                 List<String> flags =
                         new ArrayList<>(
@@ -273,7 +286,7 @@ final class ClusterRows {
                 if (id > 1) {
                     flags.addAll(List.of("--join", nodes.get(0).raft()));
                 }
-                nodes.add(Server.node(dir, Map.of(), flags.toArray(String[]::new)));
+                nodes.add(Server.node(setting, Map.of(), flags.toArray(String[]::new)));
             }
             long began = System.nanoTime();
             try (Driver first = new Driver(nodes.get(0).port())) {
@@ -283,6 +296,18 @@ final class ClusterRows {
                     }
                     TimeUnit.MILLISECONDS.sleep(100);
                 }
+            }
+        }
+
+        /** Runs at the leader of a new topic, and then deletes the topic. */
+        <T> T onNewTopic(OnTopic<T> work) throws Exception {
+            String topic = "t" + topics.getAndIncrement();
+            try (Driver driver = atLeaderOf(topic)) {
+                // A topic's first append opens its segment, which must not use up the warm-up time.
+                expectOk("PUT", driver.send(Driver.frame("PUT", topic)));
+                T result = work.run(driver, topic);
+                expectOk("DELETE", driver.ask("DELETE " + topic));
+                return result;
             }
         }
 

@@ -2,6 +2,7 @@ package io.walrus.bench.wire;
 
 import io.nats.client.Connection;
 import io.nats.client.JetStream;
+import io.nats.client.JetStreamOptions;
 import io.nats.client.Nats;
 import io.nats.client.api.StorageType;
 import io.nats.client.api.StreamConfiguration;
@@ -139,10 +140,24 @@ public final class NatsCluster implements Closeable {
         }
     }
 
-    /** A connection of its own, with a stream of three replicas. */
+    /** Creates the stream, and returns the index of its leader. */
+    private int create(StreamConfiguration stream) throws Exception {
+        Connection any = Nats.connect(addresses);
+        try {
+            String leader =
+                    any.jetStreamManagement().addStream(stream).getClusterInfo().getLeader();
+            if (leader == null) {
+                throw new IOException("stream " + stream.getName() + " has no leader yet");
+            }
+            return Integer.parseInt(leader.substring(1));
+        } finally {
+            any.close();
+        }
+    }
+
+    /** Connects to the leader of a new stream with three replicas. Closing deletes the stream. */
     Peers.Publisher client(int thread) throws Exception {
-        Connection connection = whenStarted(() -> Nats.connect(addresses));
-        String subject = "t" + thread;
+        String subject = "t" + thread + "-" + System.nanoTime();
         StreamConfiguration stream =
                 StreamConfiguration.builder()
                         .name(subject)
@@ -150,7 +165,7 @@ public final class NatsCluster implements Closeable {
                         .replicas(3)
                         .storageType(StorageType.File)
                         .build();
-        whenStarted(() -> connection.jetStreamManagement().addStream(stream));
+        Connection connection = Nats.connect(address(whenStarted(() -> create(stream))));
         JetStream jetStream = connection.jetStream();
         return new Peers.Publisher() {
             @Override
@@ -161,7 +176,12 @@ public final class NatsCluster implements Closeable {
             @Override
             public void close() throws IOException {
                 try {
-                    connection.flush(Duration.ofSeconds(5));
+                    connection
+                            .jetStreamManagement(
+                                    JetStreamOptions.builder()
+                                            .requestTimeout(Duration.ofSeconds(30))
+                                            .build())
+                            .deleteStream(subject);
                     connection.close();
                 } catch (Exception late) {
                     throw new IOException(late);

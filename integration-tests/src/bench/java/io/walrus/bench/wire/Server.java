@@ -1,5 +1,6 @@
 package io.walrus.bench.wire;
 
+import io.walrus.bench.Build;
 import io.walrus.it.process.WalrusJar;
 import java.io.BufferedReader;
 import java.io.File;
@@ -54,22 +55,8 @@ public final class Server implements AutoCloseable {
     }
 
     /** A node as small as the pages of operations say. */
-    static Server idleNode(Path dir) throws IOException {
-        Path own = Files.createTempDirectory(dir, "node");
-        List<String> command =
-                List.of(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx128m",
-                        "-jar",
-                        WalrusJar.path().toString(),
-                        "node",
-                        "--data-dir",
-                        own.toString(),
-                        "--client-port",
-                        "0",
-                        "--raft-port",
-                        "0");
-        return new Server(command, Map.of(), own).awaitReady("stop it with");
+    static Server idleNode(WireBench.Setting setting) throws IOException {
+        return node(setting, Map.of("JDK_JAVA_OPTIONS", "-Xmx128m"));
     }
 
     /** Memory of the process, as the system counts it; not a number where it does not say. */
@@ -85,63 +72,41 @@ public final class Server implements AutoCloseable {
                 .orElse(Double.NaN);
     }
 
-    /** A node, started by the {@code walrus} script; {@code more} are its flags. */
-    public static Server node(Path dir, Map<String, String> environment, String... more)
+    static Server node(WireBench.Setting setting, Map<String, String> environment, String... more)
             throws IOException {
-        Map<String, String> all = new HashMap<>(environment);
-        all.put("JDK_JAVA_OPTIONS", String.join(" ", JVM_FLAGS));
-        return launchedNode(dir, all, more);
+        return node(setting.build(), setting.dir(), environment, more);
     }
 
-    /** Like {@link #node}, but the script alone chooses the heap size and the garbage collector. */
-    public static Server launchedNode(Path dir, Map<String, String> environment, String... more)
+    /** Starts a node with the build's {@code walrus} script; {@code more} are its flags. */
+    public static Server node(
+            Build build, Path dir, Map<String, String> environment, String... more)
             throws IOException {
         Map<String, String> all = new HashMap<>(environment);
         // Rows warm their nodes up with their own work, and an idle node must not disturb the run
         // of a peer.
         all.putIfAbsent("WALRUS_WARM_UP", "0");
         all.put("JAVA_HOME", System.getProperty("java.home"));
-        return node(List.of(launcher()), dir, all, more);
+        Path own = Files.createTempDirectory(dir, "node");
+        List<String> command =
+                new ArrayList<>(
+                        List.of(build.launcher().toString(), "node", "--data-dir", own.toString()));
+        command.addAll(List.of("--client-port", "0", "--raft-port", "0"));
+        command.addAll(List.of(more));
+        return new Server(command, all, own).awaitReady("stop it with");
     }
 
     /**
      * Starts a node with only the given flags, without waiting for it. Closing it keeps its files,
      * so that it can be restarted.
      */
-    public static Server launch(List<String> flags, Map<String, String> environment, Path log)
+    public static Server launch(
+            Build build, List<String> flags, Map<String, String> environment, Path log)
             throws IOException {
-        List<String> command = new ArrayList<>(List.of(launcher(), "node"));
+        List<String> command = new ArrayList<>(List.of(build.launcher().toString(), "node"));
         command.addAll(flags);
         Map<String, String> all = new HashMap<>(environment);
         all.put("JAVA_HOME", System.getProperty("java.home"));
         return new Server(command, all, null, ProcessBuilder.Redirect.appendTo(log.toFile()));
-    }
-
-    private static String launcher() {
-        return WalrusJar.path().resolveSibling("walrus").toString();
-    }
-
-    /** A node of another version. */
-    static Server nodeOf(Path jar, Path dir, String... more) throws IOException {
-        return node(java("-jar", jar.toString()), dir, Map.of(), more);
-    }
-
-    private static Server node(
-            List<String> program, Path dir, Map<String, String> environment, String... more)
-            throws IOException {
-        Path own = Files.createTempDirectory(dir, "node");
-        List<String> command = new ArrayList<>(program);
-        command.addAll(
-                List.of(
-                        "node",
-                        "--data-dir",
-                        own.toString(),
-                        "--client-port",
-                        "0",
-                        "--raft-port",
-                        "0"));
-        command.addAll(List.of(more));
-        return new Server(command, environment, own).awaitReady("stop it with");
     }
 
     /** Waits until a node from {@link #launch} reports that it is ready. */
@@ -212,7 +177,6 @@ public final class Server implements AutoCloseable {
         }
     }
 
-    /** The same flags for all. */
     private static List<String> java(String... program) {
         List<String> command =
                 new ArrayList<>(

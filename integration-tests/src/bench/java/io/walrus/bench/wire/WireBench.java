@@ -1,5 +1,6 @@
 package io.walrus.bench.wire;
 
+import io.walrus.bench.Build;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
 import java.io.IOException;
@@ -7,10 +8,12 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -19,7 +22,8 @@ import java.util.function.Supplier;
 /**
  * Rows about a node or about the client, round by round, as Markdown on standard output.
  *
- * <p>Exit code 0: all measured; 1: {@code --check} was given and a target was missed; 2: bad arguments.
+ * <p>Exit code 0: all measured; 1: {@code --check} was given and a target was missed; 2: bad
+ * arguments.
  */
 public final class WireBench {
     private static final String USAGE =
@@ -28,12 +32,14 @@ public final class WireBench {
                    client [options] the client beside a bare socket
                    cluster [options] three nodes with three replicas beside NATS JetStream and Kafka
               --rows a,b       only these rows
-              --rounds N       interleaved rounds (3)
+              --baseline DIR   add the Walrus of this built checkout as a competitor
+              --rounds N       alternating rounds (5)
               --seconds S      measured time of each run (5)
-              --warmup S       what each run does before that (two fifths of it)
-              --warm-rounds N  rounds first that do not count, where all runs share a node (2)
-              --warm-gib N     memory kept touched and given to a run as it takes it, so that nobody pays for first use (6)
-              --alone          only the first of each row: rounds without a table, to try a change
+              --warmup S       load on each system: once if the rounds share their servers (20),
+                               and otherwise before each run (two fifths of --seconds)
+              --warm-rounds N  the number of turns into which a shared warm-up is divided (4)
+              --warm-gib N,N   GiB of memory to keep warm; 0 is cold, and 0,3 measures both (6)
+              --alone          only the first of each row, and the baseline
               --first N        only the first N of each row
               --dir DIR        where the nodes write (target/bench-data)
               --quick          1 round of 1 s: a smoke test, not a measurement
@@ -43,12 +49,15 @@ public final class WireBench {
     private static final Map<String, Supplier<List<WireRow>>> ROWS =
             Map.of("node", NodeRows::all, "client", ClientRows::all, "cluster", ClusterRows::all);
 
+    private static final double SHARED_WARMUP_SECONDS = 20;
+
     private List<String> wanted = List.of();
-    private int rounds = 3;
+    private int rounds = 5;
     private double seconds = 5;
     private OptionalDouble warmupSeconds = OptionalDouble.empty();
-    private int warmGib = 6;
-    private int warmRounds = 2;
+    private List<Integer> warmGib = List.of(6);
+    private Optional<Build> baseline = Optional.empty();
+    private int warmRounds = 4;
     private boolean check;
     private int participantsMax = Integer.MAX_VALUE;
     private Path dir = Path.of("target", "bench-data");
@@ -81,7 +90,8 @@ public final class WireBench {
                 case "--seconds" -> seconds = Double.parseDouble(args[++i]);
                 case "--warmup" -> warmupSeconds = OptionalDouble.of(Double.parseDouble(args[++i]));
                 case "--warm-rounds" -> warmRounds = Integer.parseInt(args[++i]);
-                case "--warm-gib" -> warmGib = Integer.parseInt(args[++i]);
+                case "--warm-gib" -> warmGib = WarmMemory.parseSizes(args[++i]);
+                case "--baseline" -> baseline = Optional.of(Build.in(args[++i]));
                 case "--dir" -> dir = Path.of(args[++i]);
                 case "--check" -> check = true;
                 case "--alone" -> participantsMax = 1;
@@ -89,7 +99,8 @@ public final class WireBench {
                 case "--quick" -> {
                     rounds = 1;
                     seconds = 1;
-                    warmGib = 0;
+                    warmGib = List.of(0);
+                    warmupSeconds = OptionalDouble.of(1);
                     warmRounds = 1;
                 }
                 default -> throw new IllegalArgumentException("unknown option: " + args[i]);
@@ -97,61 +108,121 @@ public final class WireBench {
         }
     }
 
-    private boolean measure(List<WireRow> rows, PrintStream out, PrintStream progress) throws Exception {
+    private boolean measure(List<WireRow> rows, PrintStream out, PrintStream progress)
+            throws Exception {
         out.println(Machine.describe(dir));
         out.println();
         Machine.warnIfBusy(progress);
         boolean good = true;
-        try (WarmMemory memory = new WarmMemory(warmGib, progress)) {
-            for (WireRow row : rows) {
-                if (wanted.isEmpty() || wanted.contains(row.name())) {
-                    Map<String, List<Double>> scores = scores(row, memory, progress);
-                    good &= participantsMax == 1 || row.print(scores, out);
-                }
+        for (WireRow row : rows) {
+            if (wanted.isEmpty() || wanted.contains(row.name())) {
+                good &= measure(row, out, progress);
             }
         }
         return good;
     }
 
-    private Map<String, List<Double>> scores(WireRow row, WarmMemory memory, PrintStream progress) throws Exception {
-        Map<String, List<Double>> scores = new LinkedHashMap<>();
-        try (WireRow.Stage stage = row.opener().open(dir)) {
-            int first = stage.sharesServers() ? 1 - warmRounds : 1;
-            for (int round = first; round <= rounds; round++) {
-                for (Map.Entry<String, WireRow.Script> one : participants(stage)) {
-                    memory.giveToNextRun();
-                    double score = score(row, one, progress);
-                    memory.stop();
-                    progress.printf(Locale.ROOT, "%s %s %s: %,.2f%n", row.name(), title(round), one.getKey(), score);
-                    if (round > 0) {
-                        scores.computeIfAbsent(one.getKey(), label -> new ArrayList<>()).add(score);
-                    }
+    private boolean measure(WireRow row, PrintStream out, PrintStream progress) throws Exception {
+        try (WireRow.Stage stage = open(row, Build.current());
+                WireRow.Stage other = baseline.isPresent() ? open(row, baseline.get()) : null) {
+            List<Competitor> competitors = new ArrayList<>();
+            stage.participants().entrySet().stream()
+                    .limit(participantsMax)
+                    .forEach(
+                            one ->
+                                    competitors.add(
+                                            new Competitor(
+                                                    one.getKey(),
+                                                    Build.current(),
+                                                    one.getValue())));
+            if (other != null) {
+                competitors.add(
+                        new Competitor(
+                                Build.BASELINE,
+                                baseline.get(),
+                                other.participants().values().iterator().next()));
+            }
+            if (stage.sharesServers()) {
+                warmUp(row, competitors, progress);
+            }
+            double leadSeconds =
+                    stage.sharesServers() ? seconds / 4 : warmupSeconds.orElse(seconds * 2 / 5);
+            WireRow table = participantsMax == 1 ? row.withoutTargets() : row;
+            boolean good = true;
+            for (int gib : warmGib) {
+                try (WarmMemory memory = new WarmMemory(gib, progress)) {
+                    good &=
+                            table.print(
+                                    scores(row, competitors, leadSeconds, memory, progress),
+                                    memory.name(),
+                                    out);
                 }
             }
+            return good;
+        }
+    }
+
+    private WireRow.Stage open(WireRow row, Build build) throws Exception {
+        return row.opener().open(new Setting(build, dir, seconds, 0));
+    }
+
+    private void warmUp(WireRow row, List<Competitor> competitors, PrintStream progress)
+            throws Exception {
+        double turnSeconds = warmupSeconds.orElse(SHARED_WARMUP_SECONDS) / warmRounds;
+        for (int turn = 0; turn < warmRounds && turnSeconds > 0; turn++) {
+            for (Competitor one : competitors) {
+                score(
+                        row.name() + " warm-up",
+                        one,
+                        new Setting(one.build(), dir, turnSeconds, 0),
+                        progress);
+            }
+        }
+    }
+
+    private Map<String, List<Double>> scores(
+            WireRow row,
+            List<Competitor> competitors,
+            double leadSeconds,
+            WarmMemory memory,
+            PrintStream progress)
+            throws Exception {
+        Map<String, List<Double>> scores = new LinkedHashMap<>();
+        competitors.forEach(one -> scores.put(one.label(), new ArrayList<>()));
+        List<Competitor> order = new ArrayList<>(competitors);
+        for (int round = 1; round <= rounds; round++) {
+            for (Competitor one : order) {
+                Setting setting = new Setting(one.build(), dir, seconds, leadSeconds);
+                Machine.sync();
+                memory.giveToNextRun();
+                scores.get(one.label())
+                        .add(score(row.name() + " round " + round, one, setting, progress));
+                memory.stop();
+            }
+            Collections.rotate(order, -1);
         }
         return scores;
     }
 
-    private List<Map.Entry<String, WireRow.Script>> participants(WireRow.Stage stage) {
-        List<Map.Entry<String, WireRow.Script>> all = List.copyOf(stage.participants().entrySet());
-        return all.subList(0, Math.min(participantsMax, all.size()));
-    }
-
-    private String title(int round) {
-        return round > 0 ? "round " + round + "/" + rounds : "before round 1";
-    }
-
     /** A run that failed counts as not a number, which reaches no target. */
-    private double score(WireRow row, Map.Entry<String, WireRow.Script> one, PrintStream progress) throws Exception {
+    private static double score(String title, Competitor one, Setting setting, PrintStream progress)
+            throws Exception {
         try {
-            return one.getValue().run(new Setting(dir, seconds, warmupSeconds.orElse(seconds * 2 / 5)));
+            double score = one.script().run(setting);
+            progress.printf(Locale.ROOT, "%s %s: %,.2f%n", title, one.label(), score);
+            return score;
         } catch (IOException | ExecutionException | CompletionException failed) {
             Throwable cause = failed instanceof IOException ? failed : failed.getCause();
-            progress.println(row.name() + " " + one.getKey() + " failed: " + cause.getMessage());
+            progress.println(title + " " + one.label() + " failed: " + cause.getMessage());
             return Double.NaN;
         }
     }
 
-    /** Where to write, how long to measure, and how long to warm up before that. */
-    record Setting(Path dir, double seconds, double warmupSeconds) {}
+    private record Competitor(String label, Build build, WireRow.Script script) {}
+
+    /**
+     * Which nodes to start, where to write, how long to measure, and how long to warm up before
+     * that.
+     */
+    record Setting(Build build, Path dir, double seconds, double warmupSeconds) {}
 }

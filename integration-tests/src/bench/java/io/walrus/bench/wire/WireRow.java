@@ -1,27 +1,38 @@
 package io.walrus.bench.wire;
 
+import io.walrus.bench.Build;
+import io.walrus.bench.Spread;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /**
- * One question. The first participant is ours; the target holds for our score divided by each other one's of the same round, or
- * for our score alone if nobody else takes part.
+ * One question. The first participant is ours; the target holds for our score divided by each other
+ * one's of the same round, or for our score alone if nobody else takes part.
  *
- * @param targets one for each other participant, in their order; or one for us alone; none where there is nothing to reach
+ * @param targets one for each other participant, in their order; or one for us alone; none where
+ *     there is nothing to reach
  * @param isMost the targets are greatest values and not least ones
  */
 record WireRow(
-        String name, String title, String unit, Opener opener, List<Double> targets, boolean isMost) {
+        String name,
+        String title,
+        String unit,
+        Opener opener,
+        List<Double> targets,
+        boolean isMost) {
 
     /** A row whose every run starts servers of its own. */
-    WireRow(String name, String title, String unit, Map<String, Script> participants, List<Double> targets, boolean isMost) {
-        this(name, title, unit, dir -> new FreshServers(participants), targets, isMost);
+    WireRow(
+            String name,
+            String title,
+            String unit,
+            Map<String, Script> participants,
+            List<Double> targets,
+            boolean isMost) {
+        this(name, title, unit, setting -> new FreshServers(participants), targets, isMost);
     }
 
     /** Measures one participant once. */
@@ -41,10 +52,10 @@ record WireRow(
         void close() throws IOException;
     }
 
-    /** Opens a row's stage; what it keeps goes below the directory. */
+    /** Opens a row's stage with the setting's build and directory. */
     @FunctionalInterface
     interface Opener {
-        Stage open(Path dir) throws Exception;
+        Stage open(WireBench.Setting setting) throws Exception;
     }
 
     private record FreshServers(Map<String, Script> participants) implements Stage {
@@ -60,44 +71,36 @@ record WireRow(
     }
 
     /** Prints the table and says whether all targets were reached. */
-    boolean print(Map<String, List<Double>> scores, PrintStream out) {
-        out.printf("### %s: %s%n%n| | %s: min | median | max | ours ÷ this: median (min–max) | target |%n", name, title, unit);
-        out.println("|---|---:|---:|---:|---:|---|");
+    boolean print(Map<String, List<Double>> scores, String memory, PrintStream out) {
+        out.printf("### %s: %s; %s%n%n", name, title, memory);
+        out.printf(
+                "| | %s: median (min–max) | ours ÷ this | target |%n|---|---:|---:|---|%n", unit);
         List<String> labels = new ArrayList<>(scores.keySet());
         List<Double> ours = scores.get(labels.get(0));
+        boolean isAlone = labels.stream().skip(1).allMatch(Build.BASELINE::equals);
         boolean good = true;
         for (int i = 0; i < labels.size(); i++) {
-            List<Double> theirs = scores.get(labels.get(i));
-            List<Double> compared = labels.size() == 1 ? ours : i == 0 ? List.of() : ratios(ours, theirs);
+            String label = labels.get(i);
+            Spread own = Spread.of(scores.get(label));
+            Spread ratios = Spread.ofRatios(ours, scores.get(label));
             String verdict = "";
-            int at = labels.size() == 1 ? 0 : i - 1;
-            if (!compared.isEmpty() && at < targets.size()) {
+            int at = isAlone ? i : i - 1;
+            if (!label.equals(Build.BASELINE) && at >= 0 && at < targets.size()) {
                 double target = targets.get(at);
-                boolean reached = isMost ? median(compared) <= target : median(compared) >= target;
+                double median = (isAlone ? own : ratios).median();
+                boolean reached = isMost ? median <= target : median >= target;
                 good &= reached;
-                verdict = String.format(Locale.ROOT, "%s %s %.2f", reached ? "reached" : "missed", isMost ? "≤" : "≥", target);
+                verdict = (reached ? "reached " : "missed ") + (isMost ? "≤ " : "≥ ") + target;
             }
-            String ratio = labels.size() == 1 || compared.isEmpty() ? "" : String.format(
-                    Locale.ROOT, "%.2f (%.2f–%.2f)", median(compared), Collections.min(compared), Collections.max(compared));
-            out.printf(Locale.ROOT, "| %s | %,.2f | %,.2f | %,.2f | %s | %s |%n",
-                    labels.get(i), Collections.min(theirs), median(theirs), Collections.max(theirs), ratio, verdict);
+            out.printf(
+                    "| %s | %s | %s | %s |%n",
+                    label, own.text("%,.2f"), i == 0 ? "" : ratios.text("%.2f"), verdict);
         }
         out.println();
         return good;
     }
 
-    private static List<Double> ratios(List<Double> ours, List<Double> theirs) {
-        List<Double> ratios = new ArrayList<>();
-        for (int i = 0; i < ours.size(); i++) {
-            ratios.add(ours.get(i) / theirs.get(i));
-        }
-        return ratios;
-    }
-
-    private static double median(List<Double> numbers) {
-        List<Double> sorted = new ArrayList<>(numbers);
-        Collections.sort(sorted);
-        int middle = sorted.size() / 2;
-        return sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
+    WireRow withoutTargets() {
+        return new WireRow(name, title, unit, opener, List.of(), isMost);
     }
 }
