@@ -77,8 +77,7 @@ final class NodeArchiveTraining {
                         secured.andThen(draft -> draft.kafkaPort = 0));
         try {
             cluster.start().await();
-            new WarmUpRequests(cluster.nodes().get(0).clientPort(), token.token(), () -> true)
-                    .round(2);
+            new WarmUpRequests(cluster.nodes().get(0), token.token(), () -> true).round(2);
         } finally {
             cluster.stop().await();
         }

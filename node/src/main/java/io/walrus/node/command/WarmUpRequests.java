@@ -1,6 +1,9 @@
 package io.walrus.node.command;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.WalrusNode;
+import io.walrus.node.spi.KafkaFrontEnd;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import java.io.BufferedInputStream;
@@ -12,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 
 /**
  * What producers and consumers send most, over blocking sockets. Each round has new connections and
@@ -21,33 +25,34 @@ final class WarmUpRequests {
     static final int REPEATS = 1_000;
 
     private static final String TOPIC = "warm-up";
+    private static final String KAFKA_TOPIC = "warm-up-kafka";
     private static final Buffer PAYLOAD = Buffer.buffer(new byte[100]);
     private static final int BURST_EVERY = 50;
     private static final int BURST_ENTRIES = 200;
     private static final int TIMEOUT_MILLIS = 10_000;
     private static final int READ_BYTES = 1 << 20;
 
-    private final int port;
+    private final WalrusNode node;
     private final String token;
     private final BooleanSupplier isWanted;
 
-    WarmUpRequests(int port, String token, BooleanSupplier isWanted) {
-        this.port = port;
+    WarmUpRequests(WalrusNode node, String token, BooleanSupplier isWanted) {
+        this.node = node;
         this.token = token;
         this.isWanted = isWanted;
     }
 
     /** Fails if the node refuses anything. */
     void round(int repeats) throws IOException {
+        IntPredicate goesOn =
+                turn -> turn < repeats && (turn % BURST_EVERY > 0 || isWanted.getAsBoolean());
         try (var producer = new Connection();
                 var consumer = new Connection()) {
             producer.call(List.of(new Command.Auth(token), new Command.Register(TOPIC)));
             consumer.call(List.of(new Command.Auth(token)));
             var put = new Command.Put(TOPIC, PAYLOAD);
             long end = 0;
-            for (int turn = 0;
-                    turn < repeats && (turn % BURST_EVERY > 0 || isWanted.getAsBoolean());
-                    turn++) {
+            for (int turn = 0; goesOn.test(turn); turn++) {
                 consumer.send(
                         List.of(
                                 new Command.Wait(TOPIC, 1, end, TIMEOUT_MILLIS),
@@ -61,11 +66,23 @@ final class WarmUpRequests {
                 end += puts + 1;
             }
             producer.call(List.of(new Command.Delete(TOPIC)));
+            if (node.kafkaPort() != NodeOptions.NO_PORT) {
+                producer.call(List.of(new Command.Register(KAFKA_TOPIC)));
+                int leader =
+                        node.view().topic(KAFKA_TOPIC).orElseThrow().lastSegment().leaderNode();
+                KafkaFrontEnd.load()
+                        .exercise(
+                                node.view().kafkaAddress(leader).orElseThrow().port(),
+                                token,
+                                KAFKA_TOPIC,
+                                goesOn);
+                producer.call(List.of(new Command.Delete(KAFKA_TOPIC)));
+            }
         }
     }
 
     private final class Connection implements Closeable {
-        private final Socket socket = new Socket("127.0.0.1", port);
+        private final Socket socket = new Socket("127.0.0.1", node.clientPort());
         private final DataInputStream in =
                 new DataInputStream(new BufferedInputStream(socket.getInputStream()));
 

@@ -27,6 +27,7 @@ import java.util.Properties;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.IntPredicate;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -149,5 +150,11 @@ public final class KafkaListener implements KafkaFrontEnd {
         while ((next = closers.poll()) != null) {
             next.run();
         }
+    }
+
+    @Override
+    public void exercise(int port, String token, String topic, IntPredicate goesOn)
+            throws IOException {
+        KafkaWarmUp.run(port, token, topic, goesOn);
     }
 }

@@ -14,8 +14,10 @@ import io.walrus.node.storage.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.wiring.data.DataPlaneWiring;
+import java.io.IOException;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +61,15 @@ public interface KafkaFrontEnd {
 
     /** Releases what {@link #open} has created, which may block. */
     void close();
+
+    /**
+     * Produces to an empty topic that a node on this machine leads, and fetches from it, so that
+     * the JVM compiles that code. It blocks, and needs none of the calls above.
+     *
+     * @param goesOn is given the number of batches so far
+     */
+    default void exercise(int port, String token, String topic, IntPredicate goesOn)
+            throws IOException {}
 
     /**
      * Loads the listener, which blocks.

@@ -4,12 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.Vertx;
+import io.walrus.node.LocalCluster;
 import io.walrus.node.NodeOptions;
+import io.walrus.node.WalrusNode;
+import io.walrus.node.access.NewToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +42,36 @@ class WarmUpTest {
     }
 
     @Test
+    void roundReachesTheKafkaPortAndTheOtherReplica() throws IOException {
+        NewToken token = ScratchNodes.newToken();
+        Vertx vertx = Vertx.vertx();
+        LocalCluster cluster =
+                LocalCluster.create(
+                        vertx,
+                        Files.createDirectory(dir.resolve("cluster")),
+                        2,
+                        0,
+                        ScratchNodes.securedBy(token, dir).andThen(draft -> draft.kafkaPort = 0));
+        try {
+            List<WalrusNode> nodes = cluster.start().await().nodes();
+            var onBoth = new ArrayList<Long>();
+            BooleanSupplier counts =
+                    () ->
+                            onBoth.add(
+                                    Math.min(
+                                            nodes.get(0).logStats().entriesAppended(),
+                                            nodes.get(1).logStats().entriesAppended()));
+
+            new WarmUpRequests(nodes.get(0), token.token(), counts).round(51);
+
+            assertThat(onBoth.get(1)).as("after 50 native turns").isGreaterThanOrEqualTo(299);
+            assertThat(onBoth.get(3)).as("after 50 Kafka batches").isGreaterThanOrEqualTo(800);
+        } finally {
+            cluster.stop().eventually(vertx::close).await();
+        }
+    }
+
+    @Test
     void filesOfAKilledWarmUpAreRemovedEvenIfItIsOff() throws IOException {
         Files.createFile(Files.createDirectory(dir.resolve(WarmUp.DIRECTORY)).resolve("left"));
         Path log = Files.createDirectory(dir.resolve("log"));
@@ -48,6 +84,6 @@ class WarmUpTest {
 
     private WarmUp warmUp(Duration timeMax, LongSupplier entries) {
         NodeOptions options = NodeOptions.DEFAULTS.with(draft -> draft.dataDir = dir.toString());
-        return new WarmUp(options, timeMax, entries, Vertx::vertx);
+        return new WarmUp(options, timeMax, entries, () -> true, Vertx::vertx);
     }
 }

@@ -1,66 +1,21 @@
 package io.walrus.node.kafka;
 
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Deque;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
 
-/** A blocking connection to a Kafka port of this machine, which sends exactly what it is given. */
-public final class RawKafkaClient implements AutoCloseable {
-
-    private final Socket socket;
-    private final DataInputStream in;
-    private final Deque<RequestHeader> unanswered = new ArrayDeque<>();
-    private int correlationId;
-
+/** A {@link BlockingClient} with helpers for malformed and partial requests. */
+public final class RawKafkaClient extends BlockingClient {
     public RawKafkaClient(int port) throws IOException {
-        socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(60_000);
-        socket.setTcpNoDelay(true);
-        in = new DataInputStream(socket.getInputStream());
-    }
-
-    public <T extends ApiMessage> T call(ApiMessage request, int version, Class<T> reply)
-            throws IOException {
-        send(request, version);
-        return receive(reply);
-    }
-
-    /** Sends a request whose reply is read later with {@link #receive}. */
-    public void send(ApiMessage request, int version) throws IOException {
-        var header = header(request, version, ++correlationId);
-        unanswered.add(header);
-        write(frame(header, request));
-    }
-
-    /** Reads the next reply, and checks that it belongs to the oldest unanswered request. */
-    public <T extends ApiMessage> T receive(Class<T> type) throws IOException {
-        return type.cast(AbstractResponse.parseResponse(readFrame(), unanswered.remove()).data());
+        super(port);
     }
 
     /** Returns the frame of a request, for {@link #write}. */
     public static byte[] frame(ApiMessage request, int version) {
         return frame(header(request, version, 0), request);
-    }
-
-    public void write(byte[] bytes) throws IOException {
-        socket.getOutputStream().write(bytes);
-    }
-
-    public ByteBuffer readFrame() throws IOException {
-        return ByteBuffer.wrap(in.readNBytes(in.readInt()));
     }
 
     /** Waits for the next byte, and returns whether the node closed the connection instead. */
@@ -70,27 +25,6 @@ public final class RawKafkaClient implements AutoCloseable {
         } catch (SocketException reset) {
             return true;
         }
-    }
-
-    @Override
-    public void close() {
-        try {
-            socket.close();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
-    }
-
-    private static RequestHeader header(ApiMessage request, int version, int correlationId) {
-        return new RequestHeader(
-                ApiKeys.forId(request.apiKey()), (short) version, "test", correlationId);
-    }
-
-    private static byte[] frame(RequestHeader header, ApiMessage request) {
-        ByteBuffer body =
-                RequestUtils.serialize(
-                        header.data(), header.headerVersion(), request, header.apiVersion());
-        return ByteBuffer.allocate(4 + body.remaining()).putInt(body.remaining()).put(body).array();
     }
 
     static MemoryRecords records(int length) {
