@@ -44,6 +44,9 @@ final class ClientSession {
     /** Enough for the frame of a reply without its entries, unless it is an error. */
     private static final int REPLY_BYTES = 24;
 
+    /** Each read becomes one write to the log and to each replica, so larger reads cost less. */
+    private static final int LARGE_READ_BYTES = 256 << 10;
+
     private final NetSocket socket;
     private final NettyChannel channel;
     private final Context context;
@@ -133,6 +136,11 @@ final class ClientSession {
         this.options = options;
         this.lastRequestNanos = nowNanos;
         this.progressNanos = nowNanos;
+        // A connection that waits for memory keeps its last read, so only a few get large ones.
+        if (counts.open()
+                <= memory.budget(NodeMemory.Use.UNPARSED).limitBytes() / 4 / LARGE_READ_BYTES) {
+            channel.allowReadsOf(LARGE_READ_BYTES);
+        }
         dispatcher.whenPeer(
                 () -> {
                     isPeer = true;

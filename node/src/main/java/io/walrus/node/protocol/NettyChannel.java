@@ -1,5 +1,6 @@
 package io.walrus.node.protocol;
 
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.vertx.core.internal.net.NetSocketInternal;
@@ -23,6 +24,18 @@ final class NettyChannel {
      */
     void setReading(boolean isReading) {
         netty.channel().config().setAutoRead(isReading);
+    }
+
+    /** Lets reads grow to this size while they fill their buffer. Call it before the first read. */
+    void allowReadsOf(int bytesMax) {
+        netty.channel()
+                .config()
+                .setRecvByteBufAllocator(
+                        new AdaptiveRecvByteBufAllocator(
+                                        AdaptiveRecvByteBufAllocator.DEFAULT_MINIMUM,
+                                        AdaptiveRecvByteBufAllocator.DEFAULT_INITIAL,
+                                        bytesMax)
+                                .maxMessagesPerRead(4));
     }
 
     /** How many bytes of the oldest unfinished write the operating system has taken. */

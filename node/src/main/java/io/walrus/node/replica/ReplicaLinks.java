@@ -3,6 +3,7 @@ package io.walrus.node.replica;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Replica;
@@ -209,6 +210,11 @@ final class ReplicaLinks {
                 ? new Command.Copy(topic, segment.number(), count, source)
                 : new GenerationCommand.Copy(
                         topic, segment.number(), segment.generation(), count, source);
+    }
+
+    /** Whether all nodes can read the packs of {@link TimedEntry}. */
+    boolean takesPacks() {
+        return metadata.view().featureLevel() >= FeatureLevel.RECORDS;
     }
 
     int self() {

@@ -91,7 +91,10 @@ final class ReplicaSet implements ReplicaFeed {
 
     @Override
     public void written(long offset, List<ByteBuffer> entries, Instant appendedAt) {
-        List<Buffer> copies = TimedEntry.writeAll(appendedAt.toEpochMilli(), entries);
+        List<Buffer> copies =
+                links.takesPacks()
+                        ? List.of(TimedEntry.pack(appendedAt.toEpochMilli(), entries))
+                        : TimedEntry.writeAll(appendedAt.toEpochMilli(), entries);
         long bytes = 0;
         for (Buffer copy : copies) {
             bytes += copy.length();

@@ -16,9 +16,9 @@ import java.util.concurrent.CompletionStage;
  * An entry between replicas: its time (i64, big-endian, milliseconds since 1970), then its bytes as
  * the log keeps them.
  *
- * <p>In STORE, a write that has records travels as one <em>pack</em> in place of an entry. A batch
- * of any length therefore fits one request, and needs no buffer for each of its entries. No stored
- * entry starts with the byte 255, and only releases that know records receive packs.
+ * <p>In STORE, a write travels as one <em>pack</em> in place of an entry. A batch of any length
+ * therefore fits one request, and needs no buffer for each of its entries. No stored entry starts
+ * with the byte 255, and only releases that know records receive packs.
  *
  * <pre>
  * | i64 time | u8 255 | i32 count | i32 n | n bytes | i32 n | ...
@@ -82,7 +82,7 @@ final class TimedEntry {
         return entries;
     }
 
-    private static Buffer pack(long millis, List<ByteBuffer> stored) {
+    static Buffer pack(long millis, List<ByteBuffer> stored) {
         int bytes = PACK_HEAD_BYTES;
         for (ByteBuffer entry : stored) {
             bytes += Integer.BYTES + entry.remaining();

@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  *       flight. They use {@code requests}.
  *   <li>{@code batches} (1/16): Kafka batches that the two shares above have no room for, at three
  *       times their decompressed size. Batches wait before they are decompressed.
- *   <li>{@code unparsed} (2/16): The last socket read of each waiting connection, up to 64 KiB. A
- *       further connection that would have to wait gets {@code BUSY} and is closed.
+ *   <li>{@code unparsed} (2/16): The last socket read of each waiting connection, up to 64 KiB, or
+ *       256 KiB for the first few. A further connection that would have to wait gets {@code BUSY}
+ *       and is closed.
  *   <li>{@code read_ahead} (2/16): Entries that are read ahead, and blocks of compressed segments
  *       that are cached or being written. Reading ahead and caching stop.
  *   <li>{@code peers} (1/16): Requests from other nodes. They are served one socket read or frame
