@@ -45,7 +45,7 @@ public final class WarmMemory implements AutoCloseable {
     private Thread giver;
 
     /**
-     * Holds nothing yet; nothing ever, where the system does not tell what is free or has not
+     * Holds nothing yet; nothing ever, where the system does not report free pages or has not
      * enough.
      */
     public WarmMemory(int gib, PrintStream progress) throws IOException {

@@ -101,7 +101,7 @@ final class ClientRows {
 
     /**
      * One node, one client and one socket for all runs; each run has a topic of its own, whose
-     * files go behind it.
+     * files go after it.
      */
     private static final class OneNode implements WireRow.Stage {
         private final Server node;

@@ -10,7 +10,7 @@ import java.util.Map;
 
 /**
  * One question. The first participant is ours; the target holds for our score divided by each other
- * one's of the same round, or for our score alone if nobody else takes part.
+ * one's of the same round, or for our score alone if no other one takes part.
  *
  * @param targets one for each other participant, in their order; or one for us alone; none where
  *     there is nothing to reach
