@@ -29,5 +29,30 @@ final class CursorVerbs {
                     in -> new RecordCommand.DeleteCursor(in.name(), in.name()),
                     (delete, out) -> out.word(delete.name()));
 
+    static final VerbRow<RecordCommand.CursorCall> CURSCALL =
+            new VerbRow<>(
+                    RecordCommand.CursorCall.class,
+                    Effect.REPEATABLE,
+                    Group.WORK,
+                    Access.NODES,
+                    ReplyForm.PLACE_OR_EMPTY,
+                    "CURSCALL <topic> <partition> <id> <name> <delegation> <offset> <mode>",
+                    in ->
+                            new RecordCommand.CursorCall(
+                                    in.name(),
+                                    in.name(),
+                                    in.number(),
+                                    in.name(),
+                                    in.number(),
+                                    in.number(),
+                                    in.either("release", "hold")),
+                    (it, out) ->
+                            out.word(it.partition())
+                                    .number(it.partitionId())
+                                    .word(it.name())
+                                    .number(it.delegation())
+                                    .number(it.offset())
+                                    .word(it.releases() ? "release" : "hold"));
+
     private CursorVerbs() {}
 }

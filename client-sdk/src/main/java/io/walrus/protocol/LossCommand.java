@@ -18,8 +18,8 @@ public sealed interface LossCommand extends Command.OfBackups {
      * Kafka's committed offsets. The reply has a {@code count} and up to 1,000 {@code segments}.
      * Each has a {@code "topic"}, {@code partition}, {@code segment}, {@code remaining_replicas},
      * {@code given_up} and, if it is sealed, {@code entries}. Its {@code holds} is {@code entries},
-     * {@code kafka_offsets}, {@code transactions} or {@code group}, and the last comes with the
-     * name in {@code group}.
+     * {@code kafka_offsets}, {@code cursors}, {@code transactions} or {@code group}, and the last
+     * comes with the name in {@code group}.
      */
     record Missing(String topics) implements LossCommand {
         public Missing {

@@ -112,6 +112,33 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
+    /**
+     * Between nodes: a request to the coordinator of a named cursor.
+     *
+     * @param topic the coordinator's own partition
+     * @param partition the partition that has the cursor, whose id is {@code partitionId}
+     * @param delegation the number under which the coordinator holds the cursor, or 0 to ask it to
+     *     take the cursor over
+     * @param offset where to move the cursor in its segment, unless it is further ahead
+     * @param releases whether to return the cursor to the metadata instead
+     */
+    record CursorCall(
+            String topic,
+            String partition,
+            long partitionId,
+            String name,
+            long delegation,
+            long offset,
+            boolean releases)
+            implements RecordCommand {
+        public CursorCall {
+            TopicName.check(topic);
+            TopicName.check(partition);
+            TopicName.checkCursor(name);
+            Range.offset(offset);
+        }
+    }
+
     /** Creates a topic with that many partitions, or adds partitions to an existing topic. */
     record Partitions(String topic, int count) implements RecordCommand {
         public Partitions {

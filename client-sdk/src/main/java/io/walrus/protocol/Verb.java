@@ -501,7 +501,8 @@ public enum Verb {
     TXABORT(TransactionVerbs.TXABORT),
     TXCALL(TransactionVerbs.TXCALL),
     TXMARK(TransactionVerbs.TXMARK),
-    TXOPEN(TransactionVerbs.TXOPEN);
+    TXOPEN(TransactionVerbs.TXOPEN),
+    CURSCALL(CursorVerbs.CURSCALL);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

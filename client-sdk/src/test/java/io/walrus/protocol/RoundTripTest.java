@@ -417,6 +417,7 @@ class RoundTripTest {
                 new GroupCommand.AcknowledgeInTransaction(
                         topic, "g", producer, List.of(new Receipt(1, 2, 3))),
                 new TransactionCommand.Call(topic, records),
+                new RecordCommand.CursorCall(topic, topic, number, "c", number, number, flag),
                 new TransactionCommand.Mark(topic, number, flag),
                 new TransactionCommand.Unfinished(topic, segment));
     }

@@ -113,14 +113,22 @@ final class Commands {
         if (command instanceof CheckpointCursor checkpoint) {
             return TopicCommands.checkpoint(state, checkpoint);
         }
+        if (command instanceof DelegationCommand it) {
+            return DelegationCommands.apply(state, it);
+        }
         if (command instanceof CommitCursor commit) {
-            return TopicCommands.commit(state, commit);
+            return DelegationCommands.refusal(
+                            state, commit.topic(), commit.topicId(), commit.name())
+                    .orElseGet(() -> TopicCommands.commit(state, commit));
         }
         if (command instanceof MoveCursor move) {
-            return TopicCommands.move(state, move);
+            return DelegationCommands.refusal(state, move.topic(), move.topicId(), move.name())
+                    .orElseGet(() -> TopicCommands.move(state, move));
         }
         if (command instanceof OperationsCommand.DeleteCursor delete) {
-            return TopicCommands.deleteCursor(state, delete);
+            return DelegationCommands.refusal(
+                            state, delete.topic(), delete.topicId(), delete.name())
+                    .orElseGet(() -> TopicCommands.deleteCursor(state, delete));
         }
         throw unsupported(command);
     }
@@ -171,7 +179,7 @@ final class Commands {
 
     private static Transition onRestore(ClusterMetadata state, RestoreCommand command) {
         if (command instanceof OperationsCommand.BeginRestore begin) {
-            return RestoreCommands.begin(state, begin);
+            return RestoreCommands.begin(DelegationCommands.withoutUnusedTopic(state), begin);
         }
         if (command instanceof RestoreCommand.BeginTopicRestore begin) {
             return RestoreCommands.begin(state, begin);

@@ -63,7 +63,11 @@ public sealed interface MetadataCommand
 
     /** A change to a topic's shared cursor or to a named one. */
     sealed interface OfCursors extends MetadataCommand
-            permits CheckpointCursor, CommitCursor, MoveCursor, OperationsCommand.DeleteCursor {}
+            permits CheckpointCursor,
+                    DelegationCommand,
+                    CommitCursor,
+                    MoveCursor,
+                    OperationsCommand.DeleteCursor {}
 
     /** A change to the state or the replicas of a segment, or its removal. */
     sealed interface OfSegments extends MetadataCommand

@@ -69,6 +69,7 @@ final class RetentionCommands {
         Optional<Map.Entry<String, CursorPosition>> reader =
                 topic.namedCursors().entrySet().stream()
                         .filter(cursor -> rule.unread() && !isTrimmed)
+                        .filter(cursor -> topic.kind() != TopicKind.CURSORS)
                         .filter(cursor -> !topic.isBehind(cursor.getValue(), before))
                         .findFirst();
         return reader.isPresent()

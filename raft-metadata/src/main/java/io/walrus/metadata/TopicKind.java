@@ -17,7 +17,13 @@ public enum TopicKind {
     KAFKA_OFFSETS("kafka_offsets"),
 
     /** The transactional ids and their unfinished transactions. */
-    TRANSACTIONS("transactions");
+    TRANSACTIONS("transactions"),
+
+    /** The latest commits of busy named cursors; see {@link Delegation}. */
+    CURSORS("cursors");
+
+    /** The name of the only topic of the kind {@link #CURSORS}. Clients cannot create it. */
+    public static final String CURSORS_TOPIC = "__group.0.cursors";
 
     /** The name of the only topic of the kind {@link #TRANSACTIONS}. Clients cannot create it. */
     public static final String TRANSACTIONS_TOPIC = "__group.0.transactions";
@@ -38,6 +44,9 @@ public enum TopicKind {
         }
         if (TopicName.topicOf(name).equals(TRANSACTIONS_TOPIC)) {
             return TRANSACTIONS;
+        }
+        if (TopicName.topicOf(name).equals(CURSORS_TOPIC)) {
+            return CURSORS;
         }
         return GroupTopic.NAME.matcher(name).matches() ? GROUP_STATE : USER;
     }
@@ -71,8 +80,9 @@ public enum TopicKind {
     }
 
     /**
-     * Returns whether a client may delete such a topic. For Kafka's offsets and for transactions,
-     * that is a way out after a segment is lost. A group's state is deleted with the group.
+     * Returns whether a client may delete such a topic. For Kafka's offsets, transactions and
+     * cursors, that is a way out after a segment is lost. A group's state is deleted with the
+     * group.
      */
     public boolean mayBeDeletedByClients() {
         return this != GROUP_STATE;
@@ -87,7 +97,7 @@ public enum TopicKind {
         return switch (this) {
             case USER -> 0;
             case GROUP_STATE -> 2;
-            case KAFKA_OFFSETS, TRANSACTIONS -> Long.MAX_VALUE;
+            case KAFKA_OFFSETS, TRANSACTIONS, CURSORS -> Long.MAX_VALUE;
         };
     }
 
@@ -96,12 +106,16 @@ public enum TopicKind {
         return switch (this) {
             case USER, KAFKA_OFFSETS -> FeatureLevel.FIRST;
             case GROUP_STATE -> FeatureLevel.GROUPS;
-            case TRANSACTIONS -> FeatureLevel.RECOVERY;
+            case TRANSACTIONS, CURSORS -> FeatureLevel.RECOVERY;
         };
     }
 
     /** Explains to a client why it may not change an internal topic. */
     public String whyReserved() {
+        if (this == CURSORS) {
+            return "the topic %s is reserved for the commits of named cursors; use the 'walrus cursor' commands"
+                    .formatted(CURSORS_TOPIC);
+        }
         if (this == TRANSACTIONS) {
             return "the topic %s is reserved for the state of transactions; use the 'walrus transaction' commands"
                     .formatted(TRANSACTIONS_TOPIC);

@@ -19,7 +19,8 @@ import java.util.function.Consumer;
  * @param segments the retained segments in order; only the last can be open, and the numbers have
  *     gaps only where compaction has merged segments
  * @param cursor the latest checkpoint of the shared cursor; the segment's leader may be ahead of it
- * @param namedCursors the position of each named cursor, by name
+ * @param namedCursors the position of each named cursor, by name; only a lower bound during a
+ *     {@link Delegation}
  * @param reads the read rule of the shared cursor
  * @param replicas the target number of replicas per segment, or 0 for the cluster default
  * @param retention the retention rule, or empty for the cluster default

@@ -36,6 +36,7 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
                 || next.featureLevel() != before.featureLevel()
                 || command instanceof MetadataCommand.SetReplicas
                 || command instanceof RestoreCommand.AbortRestore
+                || command instanceof OperationsCommand.BeginRestore
                 || command instanceof OperationsCommand.FinishRestore) {
             return whole(next);
         }
@@ -43,6 +44,9 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
         if (next.topics() != before.topics()) {
             String about = command.about().orElseThrow();
             names.add(about);
+            if (command instanceof DelegationCommand delegation) {
+                names.add(delegation.term().topic());
+            }
             if (isAboutAllPartitions(command)) {
                 String topic = TopicName.topicOf(about);
                 before.partitionsOf(topic).forEach(partition -> names.add(partition.name()));

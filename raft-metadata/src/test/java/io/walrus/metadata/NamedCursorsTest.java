@@ -10,6 +10,8 @@ import io.walrus.metadata.MetadataCommand.MoveCursor;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.MetadataCommand.RollOver;
+import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -107,6 +109,77 @@ final class NamedCursorsTest {
         refused(
                 new CommitCursor("logs", before, "a", CursorPosition.START),
                 RefusalCode.UNKNOWN_TOPIC);
+    }
+
+    @Test
+    void onlyTheCurrentCoordinatorChangesADelegatedCursor() {
+        DelegationCommand.DelegateCursor delegate = prepareDelegation();
+        Delegation.Cursor cursor = delegate.cursor();
+        applied(delegate);
+        long number = state.version();
+        refused(commit("a", 1, 4), RefusalCode.WRONG_STATE);
+        refused(
+                new MetadataCommand.MoveCursor(
+                        "logs",
+                        cursor.topicId(),
+                        "a",
+                        new CursorPosition(1, 1),
+                        CursorPosition.START),
+                RefusalCode.WRONG_STATE);
+        refused(
+                new OperationsCommand.DeleteCursor("logs", cursor.topicId(), "a"),
+                RefusalCode.WRONG_STATE);
+        applied(commit("b", 1, 4));
+
+        applied(
+                new RollOver(
+                        delegate.term(), 1, "s1", 1, CursorPosition.START, Placement.single(1)));
+        refused(
+                new DelegationCommand.CheckpointDelegation(
+                        delegate.term(), cursor, number, 2, true),
+                RefusalCode.WRONG_STATE);
+        var next = new SegmentId(TopicKind.CURSORS_TOPIC, 2);
+        applied(new DelegationCommand.CheckpointDelegation(next, cursor, number, 3, true));
+        assertThat(Delegation.of(state, cursor)).isEmpty();
+
+        applied(new DelegationCommand.DelegateCursor(next, cursor));
+        applied(new DelegationCommand.CheckpointDelegation(next, cursor, number, 5, true));
+        assertThat(Delegation.of(state, cursor)).isPresent();
+        assertThat(cursor.checkpointIn(state)).contains(new CursorPosition(1, 3));
+    }
+
+    @Test
+    void delegationsKeepTheirFormat() throws IOException {
+        DelegationCommand.DelegateCursor delegate = prepareDelegation();
+        GoldenCommands.assertMatch(
+                "delegations-level-9.jsonl",
+                state,
+                List.of(
+                        delegate,
+                        new DelegationCommand.CheckpointDelegation(
+                                delegate.term(),
+                                delegate.cursor(),
+                                state.version() + 1,
+                                3,
+                                false)));
+    }
+
+    @Test
+    void topicOfTheCoordinatorsDoesNotPreventARestore() {
+        long id = prepareDelegation().cursor().topicId();
+        var restore = new OperationsCommand.BeginRestore("backup", 1, 1, 1, state.retention());
+        refused(restore, RefusalCode.WRONG_STATE);
+        applied(new MetadataCommand.DeleteTopic("logs", id));
+        applied(restore);
+        assertThat(state.topics()).isEmpty();
+    }
+
+    private DelegationCommand.DelegateCursor prepareDelegation() {
+        applied(commit("a", 1, 1));
+        applied(new CreateTopic(TopicKind.CURSORS_TOPIC, Placement.single(1)));
+        return new DelegationCommand.DelegateCursor(
+                new SegmentId(TopicKind.CURSORS_TOPIC, 1),
+                Delegation.Cursor.of(state.topic("logs").orElseThrow(), "a"));
     }
 
     @Test

@@ -131,6 +131,9 @@ final class ClusterAcceptLossCommand implements Runnable {
             case "kafka_offsets" ->
                     "Kafka's committed offsets, partition %d, segment %d: the affected groups of all topics resume from their latest remaining offsets, or else follow auto.offset.reset"
                             .formatted(partition, number);
+            case "cursors" ->
+                    "the latest commits of named cursors, partition %d, segment %d: cursors that were in use may move back to their last checkpoint, which is about a second older"
+                            .formatted(partition, number);
             case "transactions" ->
                     "the state of transactions, partition %d, segment %d: if its coordinator needs this segment, it forgets its transactional ids and aborts their unfinished transactions; one that was committing may take effect only in part"
                             .formatted(partition, number);

@@ -36,6 +36,7 @@ public final class TopicStates {
     /** The key under which {@link #addUsage} puts the sizes. */
     public static final String USAGE = "usage";
 
+    private static final String CURSORS_TOPIC = "__group.0.cursors";
     private static final int PIPELINED_MAX = 64;
     private static final String OPEN_ENTRIES = "open_segment_entries";
 
@@ -103,10 +104,11 @@ public final class TopicStates {
         return all;
     }
 
-    /** The partitions that hold Kafka's commits or transactions, if they exist and may be seen. */
+    /** The partitions that hold commits or transactions, if they exist and may be seen. */
     public static Map<String, JsonObject> hidden(ServerConnection connection) {
         var all = new LinkedHashMap<>(hidden(connection, OFFSETS_TOPIC));
         all.putAll(hidden(connection, TRANSACTIONS_TOPIC));
+        all.putAll(hidden(connection, CURSORS_TOPIC));
         return all;
     }
 

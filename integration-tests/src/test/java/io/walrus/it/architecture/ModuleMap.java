@@ -91,7 +91,7 @@ final class ModuleMap {
             node.topic              : metadata node.replica node.segment node.storage node.task node.upgrade protocol
             node.participant        : metadata node.segment node.storage node.task protocol
             node.append             : metadata metadata.lease node.participant node.peer node.read node.segment node.storage node.task node.upgrade node.wait protocol
-            node.cursor             : metadata node.read node.replica node.segment node.storage node.task node.upgrade protocol
+            node.cursor             : metadata node.coordinator node.plane node.read node.replica node.routing node.segment node.storage node.task node.topic node.upgrade protocol
             node.backup             : metadata metadata.lease node.append node.cursor node.peer node.read node.replica node.segment node.storage node.task node.upgrade protocol
             node.coordinator        : metadata metadata.lease node.append node.read node.segment node.storage node.task protocol
             node.commit             : metadata node.coordinator node.participant node.segment node.storage node.upgrade protocol

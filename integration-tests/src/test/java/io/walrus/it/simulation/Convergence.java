@@ -115,7 +115,7 @@ final class Convergence {
         return segment.isSealedEmpty()
                         || segment.isGivenUp()
                         || segment.holders(state).size()
-                                >= (topic.replicas() > 0 ? topic.replicas() : Setup.REPLICAS)
+                                >= (topic.replicas() > 0 ? state.replicasOf(topic) : Setup.REPLICAS)
                 ? Optional.empty()
                 : Optional.of("lacks replicas");
     }

@@ -7,6 +7,7 @@ import io.walrus.node.directory.FolderCheck;
 import io.walrus.node.directory.StoreStamp;
 import io.walrus.node.replica.BalanceOptions;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.WalException;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.file.Path;
@@ -37,6 +38,9 @@ final class Machine {
     private boolean isDark;
     private long capacityBytes = CAPACITY_BYTES;
     private @Nullable Node node;
+
+    /** Replaces the policy of the setup from the next start on. */
+    Optional<FsyncPolicy> fsync = Optional.empty();
 
     Machine(int id, Cluster cluster) {
         this.id = id;

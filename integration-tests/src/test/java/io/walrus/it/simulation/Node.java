@@ -89,7 +89,7 @@ final class Node {
         var options =
                 new StorageOptions(
                         Machine.LOG,
-                        setup.fsync(),
+                        cluster.machine(process.id).fsync.orElse(setup.fsync()),
                         setup.segmentEntries(),
                         1 << 20,
                         1,

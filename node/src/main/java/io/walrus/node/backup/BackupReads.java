@@ -1,9 +1,11 @@
 package io.walrus.node.backup;
 
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.SegmentMetadata;
@@ -12,6 +14,7 @@ import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.PartitionTransactions;
 import io.walrus.node.append.PartitionTransactions.Cut;
+import io.walrus.node.cursor.NamedCursors;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicOffsets;
@@ -28,6 +31,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -43,6 +47,7 @@ public final class BackupReads {
     private final MetadataService metadata;
     private final SegmentReader reads;
     private final SharedCursors cursors;
+    private final NamedCursors named;
     private final SegmentReads local;
     private final PartitionTransactions transactions;
     private final SharedRounds<Boolean> catchUps;
@@ -51,17 +56,22 @@ public final class BackupReads {
             MetadataService metadata,
             SegmentReader reads,
             SharedCursors cursors,
+            NamedCursors named,
             SegmentReads local,
             PartitionTransactions transactions) {
         this.metadata = metadata;
         this.reads = reads;
         this.cursors = cursors;
+        this.named = named;
         this.local = local;
         this.transactions = transactions;
         this.catchUps = new SharedRounds<>(metadata::catchUp);
     }
 
-    /** Answers CATALOG with a page of the partitions. */
+    /**
+     * Answers CATALOG with a page of the partitions. Named cursors are backed up with their own
+     * topics.
+     */
     public static CompletionStage<Reply> catalog(
             MetadataService metadata, BackupCommand.Catalog request) {
         return metadata.catchUp()
@@ -75,7 +85,7 @@ public final class BackupReads {
     private static Reply catalog(ClusterMetadata view, long afterId) {
         var page = new JsonArray();
         view.topics().values().stream()
-                .filter(topic -> topic.id() > afterId)
+                .filter(topic -> topic.id() > afterId && topic.kind() != TopicKind.CURSORS)
                 .sorted(Comparator.comparingLong(TopicMetadata::id))
                 .limit(PAGE_PARTITIONS_MAX)
                 .forEach(
@@ -125,18 +135,29 @@ public final class BackupReads {
                 .thenCompose(
                         isUpToDate ->
                                 isUpToDate
-                                        ? describe(topic, isExtended)
+                                        ? namedCursors(topic)
                                         : CompletableFuture.failedStage(
-                                                new RefusedException(Refusals.unreachable())));
+                                                new RefusedException(Refusals.unreachable())))
+                .thenCompose(positions -> describe(topic, positions, isExtended));
+    }
+
+    /** If a coordinator's state is lost, the checkpoints are all that remains. */
+    private CompletionStage<Map<String, CursorPosition>> namedCursors(StoredTopic stored) {
+        TopicMetadata topic = require(stored, metadata.view());
+        return named.positions(topic)
+                .recover(
+                        failure ->
+                                Refusals.of(failure).code() == ErrorCode.GONE
+                                        ? Future.succeededFuture(topic.namedCursors())
+                                        : Future.failedFuture(failure))
+                .toCompletionStage();
     }
 
     /** Reads the cursors before the end, so that none of them is beyond it. */
-    private CompletionStage<Reply> describe(StoredTopic stored, boolean isExtended) {
+    private CompletionStage<Reply> describe(
+            StoredTopic stored, Map<String, CursorPosition> positions, boolean isExtended) {
         ClusterMetadata view = metadata.view();
-        TopicMetadata topic =
-                stored.knownIn(view)
-                        .orElseThrow(
-                                () -> new RefusedException(Reply.Err.unknownTopic(stored.name())));
+        TopicMetadata topic = require(stored, view);
         if (!isExtended && topic.segments().stream().anyMatch(one -> one.generation() > 0)) {
             throw new RefusedException(
                     ErrorCode.UNSUPPORTED,
@@ -163,7 +184,8 @@ public final class BackupReads {
                                                 cut ->
                                                         new Reply.Json(
                                                                 PartitionSnapshot.write(
-                                                                                view, cut, cursor)
+                                                                                view, cut, cursor,
+                                                                                positions)
                                                                         .encode())));
     }
 
@@ -282,6 +304,11 @@ public final class BackupReads {
         return segment.knownIn(metadata.view())
                 .filter(known -> known.number() == segment.number())
                 .filter(known -> known.generation() == segment.generation());
+    }
+
+    private static TopicMetadata require(StoredTopic stored, ClusterMetadata view) {
+        return stored.knownIn(view)
+                .orElseThrow(() -> new RefusedException(Reply.Err.unknownTopic(stored.name())));
     }
 
     private SegmentMetadata require(StoredSegment segment) {

@@ -27,6 +27,7 @@ import io.walrus.protocol.Retention;
 import io.walrus.protocol.TopicName;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -42,7 +43,11 @@ final class PartitionSnapshot {
 
     private PartitionSnapshot() {}
 
-    static JsonObject write(ClusterMetadata view, Cut cut, CursorPosition cursor) {
+    static JsonObject write(
+            ClusterMetadata view,
+            Cut cut,
+            CursorPosition cursor,
+            Map<String, CursorPosition> namedCursors) {
         TopicMetadata topic = cut.topic();
         var settings =
                 new JsonObject()
@@ -51,7 +56,7 @@ final class PartitionSnapshot {
                         .put("configs", new JsonObject(new TreeMap<>(topic.settings())));
         topic.retention().ifPresent(rule -> settings.put("retention", rule.word()));
         var named = new JsonObject();
-        topic.namedCursors().forEach((name, place) -> named.put(name, write(place)));
+        namedCursors.forEach((name, place) -> named.put(name, write(place)));
         var segments = new JsonArray();
         for (SegmentMetadata segment : topic.segments()) {
             boolean isOpen = segment.state() == SegmentState.OPEN;

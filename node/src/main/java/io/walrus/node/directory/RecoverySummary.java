@@ -56,7 +56,11 @@ public final class RecoverySummary {
 
     private void kept(int nodeId) {
         long groups = GroupTopic.allIn(last).count();
-        int cursors = last.topics().values().stream().mapToInt(t -> t.namedCursors().size()).sum();
+        int cursors =
+                last.topics().values().stream()
+                        .filter(t -> !t.isInternal())
+                        .mapToInt(t -> t.namedCursors().size())
+                        .sum();
         lines.add(
                 "Node %d of cluster %s becomes a cluster of one."
                         .formatted(nodeId, last.clusterId()));
@@ -123,6 +127,9 @@ public final class RecoverySummary {
     }
 
     private String nameOf(String topic) {
+        if (TopicKind.of(topic) == TopicKind.CURSORS) {
+            return "the latest commits of named cursors in " + topic;
+        }
         if (TopicKind.of(topic) == TopicKind.TRANSACTIONS) {
             return "the state of transactions in " + topic;
         }

@@ -90,9 +90,7 @@ final class HeldReaders {
         var found = new ArrayList<CompletionStage<List<Reader>>>();
         partition
                 .namedCursors()
-                .forEach(
-                        (name, place) ->
-                                found.add(at(partition, "cursor", name, Optional.of(place))));
+                .forEach((name, place) -> found.add(cursor(partition, name, place)));
         found.add(
                 query.fetch(partition, what, plane -> plane.sharedCursor(stored))
                         .thenCompose(place -> at(partition, "cursor", ReaderLags.SHARED, place)));
@@ -107,6 +105,12 @@ final class HeldReaders {
                 .partitionsOf(OffsetsTopic.NAME)
                 .forEach(store -> found.add(kafkaGroups(partition, store)));
         return query.fromEach(found, some -> some);
+    }
+
+    private CompletionStage<List<Reader>> cursor(
+            TopicMetadata partition, String name, CursorPosition checkpoint) {
+        return TopicPages.namedCursor(query, partition, name, checkpoint)
+                .thenCompose(place -> at(partition, "cursor", name, place));
     }
 
     private CompletionStage<List<Reader>> group(TopicMetadata partition, String name) {

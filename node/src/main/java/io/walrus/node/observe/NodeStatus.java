@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -180,6 +181,11 @@ public interface NodeStatus {
 
     /** The shared cursor of a topic as this node's store keeps it. */
     CompletionStage<CursorPosition> cursor(TopicMetadata topic);
+
+    /** Returns the named cursors of a partition, with the commits that coordinators hold. */
+    default CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata topic) {
+        return CompletableFuture.completedStage(topic.namedCursors());
+    }
 
     /** The groups whose coordinator this node is; never fails. */
     CompletionStage<List<GroupReport>> groups();

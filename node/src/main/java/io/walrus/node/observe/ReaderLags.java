@@ -107,7 +107,10 @@ public final class ReaderLags {
                         .map(
                                 partition ->
                                         node.cursor(partition)
-                                                .thenApply(stored -> cursors(partition, stored))
+                                                .thenCombine(
+                                                        namedCursors(partition),
+                                                        (stored, named) ->
+                                                                cursors(partition, stored, named))
                                                 .exceptionally(unknown -> List.of())
                                                 .toCompletableFuture())
                         .toList();
@@ -120,7 +123,16 @@ public final class ReaderLags {
                                         .toList());
     }
 
-    private List<Cursor> cursors(TopicMetadata partition, CursorPosition stored) {
+    /** Falls back on the checkpoints while a coordinator does not answer. */
+    private CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata partition) {
+        return node.namedCursors(partition)
+                .toCompletableFuture()
+                .orTimeout(WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                .exceptionally(unknown -> partition.namedCursors());
+    }
+
+    private List<Cursor> cursors(
+            TopicMetadata partition, CursorPosition stored, Map<String, CursorPosition> named) {
         ReadableEntries entries =
                 TopicOffsets.readable(
                         partition, segment -> node.readableCount(partition, segment).orElse(0));
@@ -135,7 +147,7 @@ public final class ReaderLags {
                                         at.offset(),
                                         entries.lagAt(at.segment(), at.offset())));
         add.accept(SHARED, stored.compareTo(partition.cursor()) > 0 ? stored : partition.cursor());
-        partition.namedCursors().forEach(add);
+        named.forEach(add);
         return cursors;
     }
 

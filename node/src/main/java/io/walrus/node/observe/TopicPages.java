@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.Delegation;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
@@ -227,13 +228,29 @@ public final class TopicPages {
 
     private CompletionStage<Optional<CursorPosition>> placeOf(Cursor cursor) {
         if (cursor.place().isPresent()) {
-            return CompletableFuture.completedStage(cursor.place());
+            return namedCursor(query, cursor.partition(), cursor.name(), cursor.place().get());
         }
         TopicMetadata partition = cursor.partition();
         return query.fetch(
                 partition,
                 "the shared cursor of " + ClientTopics.nameOf(partition),
                 plane -> plane.sharedCursor(StoredTopic.of(partition)));
+    }
+
+    /** The metadata has only a checkpoint of a delegated cursor. */
+    static CompletionStage<Optional<CursorPosition>> namedCursor(
+            ClusterQuery query, TopicMetadata partition, String name, CursorPosition checkpoint) {
+        Optional<TopicMetadata> coordinator =
+                Delegation.of(query.view(), Delegation.Cursor.of(partition, name))
+                        .flatMap(held -> query.view().topic(held.coordinator()));
+        if (coordinator.isEmpty()) {
+            return CompletableFuture.completedStage(Optional.of(checkpoint));
+        }
+        return query.fetch(
+                coordinator.get(),
+                partition,
+                "cursor %s of %s".formatted(name, ClientTopics.nameOf(partition)),
+                plane -> plane.namedCursor(StoredTopic.of(partition), name));
     }
 
     /** A cursor before the oldest entry continues there. */

@@ -17,6 +17,9 @@ public enum Lane {
     /** The receiver asks no other node. */
     DIRECT,
 
+    /** The coordinator of named cursors may have to load its state. */
+    CURSOR,
+
     /** The receiver may read segments, or the state of their producers, at other nodes. */
     PARTITION,
 
@@ -45,6 +48,7 @@ public enum Lane {
             case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
             case OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD -> DIRECT;
             case READGEN, DUMPX, LOADX, PAUSE, TXOPEN -> DIRECT;
+            case CURSCALL -> CURSOR;
             case TXMARK -> MARKER;
             case TXCALL -> TRANSACTION;
             case TXACK, TXAPPEND -> ENLISTING;

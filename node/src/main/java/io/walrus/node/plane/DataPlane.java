@@ -78,6 +78,9 @@ public interface DataPlane {
     /** Returns the place of the shared cursor. */
     Future<CursorPosition> sharedCursor(StoredTopic partition);
 
+    /** Returns the place of a named cursor. */
+    Future<CursorPosition> namedCursor(StoredTopic partition, String name);
+
     /** Returns the logical and the stored size of one replica. */
     Future<Usage> usage(StoredTopic partition);
 

@@ -6,6 +6,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Reason;
@@ -110,6 +111,10 @@ public final class ReplicaRequests {
                     store.replicas().store(held, offset, run.entries(), run.appendedAt());
             last = last == null ? stored : last.thenCompose(before -> stored);
             offset += run.entries().size();
+        }
+        if (!store.syncsEachAppend() && TopicKind.of(held.topic().name()) == TopicKind.CURSORS) {
+            // A commit must survive a power cut, even if this follower has another fsync policy.
+            return last.thenCompose(count -> store.replicas().sync().thenApply(synced -> count));
         }
         return last;
     }

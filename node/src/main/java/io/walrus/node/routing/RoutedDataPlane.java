@@ -147,6 +147,12 @@ public final class RoutedDataPlane implements DataPlane {
     }
 
     @Override
+    public Future<CursorPosition> namedCursor(StoredTopic partition, String name) {
+        return router.call(
+                partition, new Command.Cursor(partition.name(), name), ReplyCodecs.PLACE);
+    }
+
+    @Override
     public Future<Usage> usage(StoredTopic partition) {
         return router.call(partition, new UsageCommand(partition.name()), ReplyCodecs.USAGE);
     }

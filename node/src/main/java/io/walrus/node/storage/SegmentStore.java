@@ -231,6 +231,11 @@ public final class SegmentStore {
         return writers;
     }
 
+    /** Returns whether an append is on the disk before it is acknowledged. */
+    public boolean syncsEachAppend() {
+        return options.fsync() instanceof FsyncPolicy.Each;
+    }
+
     public SegmentReads reads() {
         return reads;
     }

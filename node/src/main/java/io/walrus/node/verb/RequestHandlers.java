@@ -13,6 +13,7 @@ import io.walrus.node.backup.Restores;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.cursor.CursorBounds;
 import io.walrus.node.cursor.CursorSkip;
+import io.walrus.node.cursor.Delegations;
 import io.walrus.node.cursor.NamedCursors;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
@@ -76,6 +77,7 @@ public final class RequestHandlers {
     private final Watches watches;
     private final ReplyMemory replyMemory;
     private final Restores restores;
+    private final NamedCursors named;
     private final TransactionHandlers transactions;
     private final Map<Class<?>, Step<Command.OnTopic>> steps = new HashMap<>();
 
@@ -86,6 +88,7 @@ public final class RequestHandlers {
             PeerLinks peers,
             SegmentReader reads,
             SharedCursors cursors,
+            Delegations delegations,
             Rollover rollover,
             TopicChanges changes,
             Waiters waiters,
@@ -131,10 +134,12 @@ public final class RequestHandlers {
         on(RecordCommand.OffsetOf.class, offsets::offsetOf);
         on(RecordCommand.Offsets.class, offsets::offsets);
 
+        var bounds = new CursorBounds(reads::endOf);
+        this.named = new NamedCursors(metadata, bounds, delegations);
         var backups =
                 new BackupHandlers(
                         forwarder,
-                        new BackupReads(metadata, reads, cursors, store.reads(), partitions),
+                        new BackupReads(metadata, reads, cursors, named, store.reads(), partitions),
                         pauses);
         on(BackupCommand.Snapshot.class, backups::snapshot);
         on(BackupCommand.SnapshotExtended.class, backups::snapshot);
@@ -149,7 +154,6 @@ public final class RequestHandlers {
         on(RecordCommand.KafkaGroups.class, commits::groups);
         on(KafkaCommand.KafkaGroup.class, commits::group);
 
-        var bounds = new CursorBounds(reads::endOf);
         var shared =
                 new SharedCursorHandlers(
                         forwarder, cursors, new CursorSkip(metadata, cursors, reads, bounds));
@@ -166,15 +170,12 @@ public final class RequestHandlers {
                 RecordCommand.WaitAny.class,
                 (topic, it, request) -> request.answer().accept(LongPolls.refusal(it)));
 
-        var named = new NamedCursors(metadata, bounds);
-        on(Command.Cursor.class, (topic, it, request) -> named.position(topic, it, to(request)));
-        on(Command.Cursors.class, (topic, it, request) -> named.all(topic, to(request)));
-        on(Command.Commit.class, (topic, it, request) -> named.commit(topic, it, to(request)));
-        on(Command.Seek.class, (topic, it, request) -> named.seek(topic, it, to(request)));
-
-        on(
-                RecordCommand.DeleteCursor.class,
-                (topic, it, request) -> named.delete(topic, it.name(), to(request)));
+        onAnyNode(Command.Cursor.class, ReplyCodecs.VERBATIM, named::position);
+        onAnyNode(Command.Cursors.class, ReplyCodecs.VERBATIM, (topic, it) -> named.all(topic));
+        onAnyNode(Command.Commit.class, ReplyCodecs.VERBATIM, named::commit);
+        onAnyNode(Command.Seek.class, ReplyCodecs.VERBATIM, named::seek);
+        onAnyNode(RecordCommand.DeleteCursor.class, ReplyCodecs.DONE, named::delete);
+        onLeader(RecordCommand.CursorCall.class, ReplyCodecs.VERBATIM, delegations::answer);
 
         var topics = new TopicHandlers(forwarder, metadata, store, rollover, changes, clockNanos);
         on(RecordCommand.Partitions.class, (topic, it, request) -> setPartitions(it, request));
@@ -255,11 +256,11 @@ public final class RequestHandlers {
         on(
                 RecordCommand.Producers.class,
                 (topic, it, request) -> replicas.producers(topic, it, plain(request)));
-        onTransactions(named);
+        onTransactions();
         requireAllHandled();
     }
 
-    private void onTransactions(NamedCursors named) {
+    private void onTransactions() {
         on(
                 TransactionCommand.CommitCursor.class,
                 (topic, it, request) ->
@@ -289,6 +290,15 @@ public final class RequestHandlers {
                                 request,
                                 topic,
                                 () -> forwarder.complete(request, codec, here.apply(topic, it))));
+    }
+
+    private <C extends Command.OnTopic, T> void onAnyNode(
+            Class<C> kind, ReplyCodec<T> codec, BiFunction<TopicMetadata, C, Future<T>> here) {
+        on(kind, (topic, it, request) -> forwarder.complete(request, codec, here.apply(topic, it)));
+    }
+
+    public NamedCursors namedCursors() {
+        return named;
     }
 
     TransactionHandlers transactions() {
@@ -347,10 +357,6 @@ public final class RequestHandlers {
     /** Another node asks again by itself. */
     private static Consumer<Reply> plain(RoutedRequest request) {
         return request.answer();
-    }
-
-    private Consumer<Reply> to(RoutedRequest request) {
-        return reply -> forwarder.answer(request, reply);
     }
 
     public void run(RoutedRequest request) {

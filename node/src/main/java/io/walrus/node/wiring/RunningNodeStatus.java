@@ -344,6 +344,13 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     }
 
     @Override
+    public CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata topic) {
+        return wiring.dataPlane()
+                .map(plane -> plane.namedCursors(topic).toCompletionStage())
+                .orElseGet(() -> NodeStatus.super.namedCursors(topic));
+    }
+
+    @Override
     public CompletionStage<List<GroupReport>> groups() {
         return wiring.dataPlane()
                 .map(plane -> plane.groups().reports())

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionCommand;
 import io.walrus.metadata.CompactionState;
+import io.walrus.metadata.DelegationCommand;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.InGeneration;
@@ -68,6 +69,12 @@ final class TypeNames {
                 name = "checkpoint-cursor"),
         @JsonSubTypes.Type(value = MetadataCommand.CommitCursor.class, name = "commit-cursor"),
         @JsonSubTypes.Type(value = MetadataCommand.MoveCursor.class, name = "move-cursor"),
+        @JsonSubTypes.Type(
+                value = DelegationCommand.DelegateCursor.class,
+                name = "delegate-cursor"),
+        @JsonSubTypes.Type(
+                value = DelegationCommand.CheckpointDelegation.class,
+                name = "checkpoint-delegation"),
         @JsonSubTypes.Type(value = MetadataCommand.SetReads.class, name = "set-reads"),
         @JsonSubTypes.Type(value = MetadataCommand.SetReplicas.class, name = "set-replicas"),
         @JsonSubTypes.Type(value = MetadataCommand.SealReplicated.class, name = "seal-replicated"),

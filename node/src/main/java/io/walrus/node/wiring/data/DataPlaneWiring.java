@@ -1,6 +1,8 @@
 package io.walrus.node.wiring.data;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
@@ -16,6 +18,7 @@ import io.walrus.node.compaction.Cleaner;
 import io.walrus.node.compaction.CleanerNode;
 import io.walrus.node.compaction.CleanerOptions;
 import io.walrus.node.coordinator.CoordinatorRuntime;
+import io.walrus.node.cursor.Delegations;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.maintenance.CursorRepair;
@@ -71,6 +74,7 @@ import io.walrus.node.verb.TransactionHandlers;
 import io.walrus.node.wait.Waiters;
 import io.walrus.node.wait.Watches;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -325,6 +329,13 @@ public final class DataPlaneWiring {
                         peers,
                         reads,
                         cursors,
+                        new Delegations(
+                                metadata,
+                                router,
+                                dataPlane,
+                                coordinators,
+                                scheduler,
+                                store.syncsEachAppend()),
                         rollover,
                         changes,
                         waiters,
@@ -407,6 +418,11 @@ public final class DataPlaneWiring {
     /** The transactions in the partitions that this node leads. */
     public PartitionTransactions partitionTransactions() {
         return partitionTransactions;
+    }
+
+    /** Returns the named cursors of a partition, with their latest commits. */
+    public Future<Map<String, CursorPosition>> namedCursors(TopicMetadata partition) {
+        return handlers.namedCursors().positions(partition);
     }
 
     public NativeVerbs verbs() {
