@@ -36,7 +36,7 @@ final class CursorVerbs {
                     Group.WORK,
                     Access.NODES,
                     ReplyForm.PLACE_OR_EMPTY,
-                    "CURSCALL <topic> <partition> <id> <name> <delegation> <offset> <mode>",
+                    "CURSCALL <topic> <partition> <id> <name> <delegation> <offset> <action>",
                     in ->
                             new RecordCommand.CursorCall(
                                     in.name(),

@@ -35,6 +35,7 @@ class VerbUsageTest {
             case "receipts" -> row(new Receipt(2, 7, 1).write());
             case "count", "reach" -> Wire.latin("1");
             case "mode" -> Wire.latin("join");
+            case "action" -> Wire.latin("hold");
             case "outcome" -> Wire.latin("commit");
             case "by" -> Wire.latin("id");
             case "how" -> Wire.latin("safe");

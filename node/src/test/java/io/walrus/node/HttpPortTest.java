@@ -15,6 +15,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -123,6 +124,36 @@ class HttpPortTest {
         assertThat(cursors.findValuesAsText("cursor"))
                 .containsExactly("(shared)", "audit", "billing");
         assertThat(cursors.findValuesAsText("lag")).containsExactly("5", "0", "3");
+    }
+
+    @Test
+    void lagIncludesTheCommitsThatOnlyACoordinatorHas() throws IOException {
+        client.ask("REGISTER events");
+        assertThat(client.ask("PUT events a")).isEqualTo("OK");
+        assertThat(client.ask("PUT events b")).isEqualTo("OK");
+        await().until(
+                        () -> {
+                            // Each commit moves the cursor, and only a cursor that is not delegated
+                            // is reset.
+                            boolean isDelegated =
+                                    IntStream.range(0, 3)
+                                            .anyMatch(
+                                                    index ->
+                                                            client.ask(
+                                                                            "CURSORS __group.0.cursors@"
+                                                                                    + index)
+                                                                    .contains("billing"));
+                            if (!isDelegated) {
+                                client.ask("SEEK events billing 1 1 1 0");
+                                client.ask("COMMIT events billing 1 1");
+                            }
+                            return isDelegated;
+                        });
+        assertThat(client.ask("COMMIT events billing 1 2")).isEqualTo("OK");
+
+        assertThat(json("/api/v1/cursors").findValuesAsText("lag")).containsExactly("2", "0");
+        assertThat(json("/api/v1/cluster/cursors").findValuesAsText("lag"))
+                .containsExactly("0", "2");
     }
 
     @Test

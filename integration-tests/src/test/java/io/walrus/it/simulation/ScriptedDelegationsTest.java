@@ -153,6 +153,11 @@ class ScriptedDelegationsTest {
                     commitForAWhile(script, syncing);
                     assertThat(checkpoint(script)).isLessThan(offset);
 
+                    // The next sync fails, so the coordinator cannot acknowledge this commit.
+                    others.forEach(other -> DiskFaults.inject(other, WriteFault.LOG_FAILED, 0));
+                    commit(script, syncing);
+                    assertThat(checkpoint(script)).isEqualTo(offset);
+
                     script.cluster.machines.forEach(Machine::cutPower);
                     others.forEach(Machine::start);
                     time.runFor(10_000);
@@ -164,13 +169,14 @@ class ScriptedDelegationsTest {
     void commitsContinueOnFullDisks() {
         run(
                 script -> {
+                    Optional<Delegation> before = delegation(script);
                     script.cluster.machines.forEach(
                             machine -> DiskFaults.inject(machine, WriteFault.DISK_FULL, 0));
                     while (offset < 480) {
                         commit(script, script.cluster.anyMachine());
                         time.runFor(30);
                     }
-                    assertThat(delegation(script)).isEmpty();
+                    assertThat(delegation(script)).isNotEqualTo(before);
                     assertAt(script, 1, offset);
                 });
     }
