@@ -13,11 +13,16 @@ import io.walrus.wal.thread.EngineRuntime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 
 /**
  * The group commit thread of {@code each()}: takes everything that waits, writes it to the journal,
- * syncs once, and acknowledges it. The next group collects during the sync.
+ * syncs once, and acknowledges it. The next group collects during the sync. A stream that has many
+ * bytes in a group skips the journal and is synced in its own files.
  *
  * <p>Frames of one stream become visible in the order of their submission, after the sync and
  * before the acknowledgement.
@@ -28,6 +33,9 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
 
     /** A log that only commits small groups never allocates the large buffer. */
     private static final int FIRST_BUFFER_BYTES = 16 << 10;
+
+    /** Writing this much of one stream a second time costs more than syncing its own file. */
+    private static final int IN_PLACE_BYTES_MIN = 512 << 10;
 
     private final CommitQueue queue = new CommitQueue();
     private final CommitDelay delay;
@@ -165,12 +173,11 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
 
     private void makeDurable(PendingCommit oldest) throws IOException {
         syncer.syncCatalog();
+        // First, because a journaled frame may follow its topic's frames in a shared log.
+        Predicate<Stream> isSynced = syncInPlace(oldest);
         boolean journaled = false;
-        boolean inPlace = false;
         for (PendingCommit at = oldest; at != null; at = at.next) {
-            if (at.file != null && !JournalRecord.holds(at.frameBytes)) {
-                inPlace = true;
-            } else if (at.file != null || at.slot >= 0) {
+            if (at.file == null ? at.slot >= 0 : !isSynced.test(at.stream)) {
                 add(at);
                 journaled = true;
             }
@@ -178,9 +185,39 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
         if (journaled) {
             syncer.timed(writeAndForceJournal);
         }
-        if (inPlace) {
-            syncer.syncAll();
+    }
+
+    /** Syncs the streams whose frames should skip the journal, and returns which those are. */
+    private Predicate<Stream> syncInPlace(PendingCommit oldest) throws IOException {
+        long bytes = 0;
+        for (PendingCommit at = oldest; at != null; at = at.next) {
+            if (at.file != null) {
+                if (!JournalRecord.holds(at.frameBytes)) {
+                    syncer.syncAll();
+                    return stream -> true;
+                }
+                bytes += at.frameBytes;
+            }
         }
+        if (bytes < IN_PLACE_BYTES_MIN || syncer.isSyncingManyStreams()) {
+            return stream -> false;
+        }
+        Set<Stream> heavy = heavyStreams(oldest);
+        if (!heavy.isEmpty()) {
+            syncer.syncBusyStreams(heavy);
+        }
+        return heavy::contains;
+    }
+
+    private static Set<Stream> heavyStreams(PendingCommit oldest) {
+        Map<Stream, long[]> bytes = new LinkedHashMap<>();
+        for (PendingCommit at = oldest; at != null; at = at.next) {
+            if (at.file != null) {
+                bytes.computeIfAbsent(at.stream, stream -> new long[1])[0] += at.frameBytes;
+            }
+        }
+        bytes.values().removeIf(sum -> sum[0] < IN_PLACE_BYTES_MIN);
+        return bytes.keySet();
     }
 
     private void add(PendingCommit pending) throws IOException {

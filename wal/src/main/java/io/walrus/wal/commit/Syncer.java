@@ -46,6 +46,7 @@ public final class Syncer {
     private final LongAdder syncs = new LongAdder();
     private final LongAdder syncNanos = new LongAdder();
     private volatile Throwable failure;
+    private volatile boolean isSyncingManyStreams;
 
     /** The catalogue and the cursors. */
     public interface LogRecords {
@@ -131,6 +132,24 @@ public final class Syncer {
         finalIfFailed(() -> syncFilesOf(streams));
     }
 
+    /** Like {@link #syncStreams}, but repeated calls do not lengthen the queue of dirty files. */
+    synchronized void syncBusyStreams(Set<Stream> streams) throws IOException {
+        dirty.forget(streams);
+        syncStreams(streams);
+        for (Stream stream : streams) {
+            StreamFile last = stream.chain().last();
+            if (last != null && !stream.isRemoved()) {
+                // Checkpoints find idle write buffers through the queue.
+                dirty.putBack(new DirtyFiles.Dirty(stream, last));
+            }
+        }
+    }
+
+    /** Whether another sync would have to wait for a long one. */
+    boolean isSyncingManyStreams() {
+        return isSyncingManyStreams;
+    }
+
     private void syncFilesOf(Collection<Stream> streams) throws IOException {
         syncCatalog();
         if (streams.stream().anyMatch(stream -> stream.chain().hasSharedFrames())) {
@@ -198,7 +217,8 @@ public final class Syncer {
     private void syncInParallel(List<DirtyFiles.Dirty> upTo) throws IOException {
         syncParents(upTo, new HashSet<>());
         Collection<List<DirtyFiles.Dirty>> streams = byStream(upTo);
-        if (streams.size() < FORCED_TOGETHER_FROM) {
+        isSyncingManyStreams = streams.size() >= FORCED_TOGETHER_FROM;
+        if (!isSyncingManyStreams) {
             for (List<DirtyFiles.Dirty> files : streams) {
                 syncFiles(files);
             }
@@ -207,6 +227,7 @@ public final class Syncer {
         } else {
             forcers.all(streams.stream().map(files -> (Force) () -> syncFiles(files)).toList());
         }
+        isSyncingManyStreams = false;
     }
 
     /** A file whose bytes are written and whose name is durable. */

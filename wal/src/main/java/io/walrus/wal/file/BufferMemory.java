@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory of all write buffers together, and keeps released buffers for reuse, because
- * only a garbage collection could free them. There are five sizes, and the buffers of one size
+ * only a garbage collection could free them. Sizes are powers of two, and the buffers of one size
  * never outnumber those that were needed at one time. Thread-safe; the monitor guards the released
  * buffers.
  */

@@ -14,7 +14,8 @@ import java.util.Deque;
  *
  * <p>Writing a page through a mapping costs a page fault, and at the next sync an interrupt on
  * every other processor. Writing the buffer through the file handle costs neither. If there is no
- * memory for a buffer, frames go through the mapping.
+ * memory for a buffer, frames go through the mapping. Very large frames bypass both; see {@link
+ * WriteThrough}.
  *
  * <p>Readers use the mapping below the buffer's base. Above it they copy from the buffer, and the
  * copy is valid only if the file still has the same buffer afterwards.
@@ -44,6 +45,7 @@ public final class BufferedFileIo implements FileIo {
     private final UnbufferedFileIo file;
     private final BufferMemory memory;
     private final BufferCopy copy;
+    private final WriteThrough through;
     private final int usualBytes;
     private final boolean mayEnlarge;
     private final Deque<Retired> retired = new ArrayDeque<>(BUFFERS_MAX);
@@ -72,6 +74,7 @@ public final class BufferedFileIo implements FileIo {
         this.file = file;
         this.memory = memory;
         this.copy = copy;
+        this.through = new WriteThrough(handle, file);
         int part = Math.max(SMALLEST_BYTES, sizeBytes / BUFFERS_PER_FILE);
         // A power of two, so that other files can reuse the buffers.
         this.usualBytes = Integer.highestOneBit(Math.min(USUAL_BYTES_MAX, part));
@@ -162,6 +165,18 @@ public final class BufferedFileIo implements FileIo {
     }
 
     @Override
+    public boolean writesThrough(int length) {
+        return buffer == null && through.takes(length);
+    }
+
+    @Override
+    public void writeThrough(int position, ByteBuffer frame) throws IOException {
+        toBuffer = false;
+        through.write(position, frame);
+        end = FrameFormat.padded(position + frame.limit());
+    }
+
+    @Override
     public boolean keepsReservedBytes() {
         return toBuffer;
     }
@@ -231,11 +246,16 @@ public final class BufferedFileIo implements FileIo {
         } else {
             file.force(usedBytes);
         }
+        through.requireNoFailure();
     }
 
     @Override
     public DiskFile.Forcing startForce(int usedBytes) throws IOException {
-        return file.startForce(usedBytes);
+        DiskFile.Forcing begun = file.startForce(usedBytes);
+        return () -> {
+            begun.await();
+            through.requireNoFailure();
+        };
     }
 
     @Override

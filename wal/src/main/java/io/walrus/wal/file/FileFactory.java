@@ -9,6 +9,7 @@ import io.walrus.wal.health.DiskErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates stream files. They are filled with zeros, entirely or at the start, so that no later
@@ -37,6 +38,7 @@ public final class FileFactory {
 
     private final WriteBuffers tails;
     private final MappingLimit mappingLimit;
+    private final BufferMemory scratch = new BufferMemory(BufferMemory.defaultBytesMax() / 4);
 
     public FileFactory(
             Disk disk,
@@ -70,6 +72,15 @@ public final class FileFactory {
 
     public MappingLimit mappingLimit() {
         return mappingLimit;
+    }
+
+    /** Lends memory in which to build a large frame, or returns null if too much is in use. */
+    public @Nullable ByteBuffer borrowScratch(int bytes) {
+        return scratch.acquire(Integer.highestOneBit(bytes - 1) * 2);
+    }
+
+    public void returnScratch(ByteBuffer borrowed) {
+        scratch.release(borrowed.clear(), () -> true);
     }
 
     /** Size of the next file; 0 for a stream's first. */

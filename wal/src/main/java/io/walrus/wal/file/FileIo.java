@@ -43,6 +43,21 @@ public interface FileIo extends Closeable {
     /** Commits the frame in the reserved buffer to the file. */
     void commit(int position, int length) throws IOException;
 
+    /** Whether, after {@link #ensureBuffer}, a frame should go to {@link #writeThrough}. */
+    default boolean writesThrough(int length) {
+        return false;
+    }
+
+    /**
+     * Writes a frame, from index 0 to the limit, to a range that need not be filled.
+     *
+     * @throws io.walrus.wal.WalException if the disk refuses; nothing is left of the frame
+     * @throws IOException if the state of the file is unknown, which is final
+     */
+    default void writeThrough(int position, ByteBuffer frame) throws IOException {
+        throw new UnsupportedOperationException("this file must be filled before it is written");
+    }
+
     /** Writes the buffered frames to the file. A failure is final. */
     default void flushBuffer() throws IOException {}
 

@@ -55,6 +55,9 @@ public final class StreamFile {
     /** How far {@link #fillAhead} may go. */
     private volatile int aheadBytes;
 
+    private volatile int aheadStepBytes = SMALL_FILL_BYTES;
+    private long aheadAtMillis;
+
     private long filledAtMillis;
 
     private long endOffset;
@@ -126,6 +129,14 @@ public final class StreamFile {
         return bytes.reserve(position, length);
     }
 
+    /** Writes the next frame; see {@link FileIo#writeThrough}. */
+    public void writeThrough(ByteBuffer frame) throws IOException {
+        synchronized (filling) {
+            bytes.writeThrough(usedBytes, frame);
+            filledBytes = Math.max(filledBytes, usedBytes + frame.limit());
+        }
+    }
+
     private void fill(int neededBytes, long nowMillis) throws IOException {
         synchronized (filling) {
             if (!isFilledTo(neededBytes)) {
@@ -142,10 +153,15 @@ public final class StreamFile {
     }
 
     /** Returns true if the writer must have another thread call {@link #fillAhead}. */
-    public boolean startsFillingAhead() {
+    public boolean startsFillingAhead(Clock clock) {
         boolean starts =
                 aheadBytes - usedBytes < AHEAD_BYTES && aheadBytes < sizeBytes && hasLargeBuffer();
         if (starts) {
+            long nowMillis = clock.millis();
+            boolean isFast =
+                    nowMillis - aheadAtMillis < SLOW_MILLIS * AHEAD_BYTES / LARGE_FILL_BYTES;
+            aheadStepBytes = isFast ? LARGE_FILL_BYTES : SMALL_FILL_BYTES;
+            aheadAtMillis = nowMillis;
             aheadBytes = (int) Math.min(sizeBytes, usedBytes + 2L * AHEAD_BYTES);
         }
         return starts;
@@ -156,8 +172,8 @@ public final class StreamFile {
     }
 
     /**
-     * Fills one small step, so that no append has to. The first write to a page can take longer
-     * than a whole append.
+     * Fills one step, so that no append has to. The first write to a page can take longer than a
+     * whole append.
      *
      * @return false if there is nothing left to fill
      */
@@ -165,7 +181,7 @@ public final class StreamFile {
         synchronized (filling) {
             boolean isDue = filledBytes < aheadBytes;
             if (isDue) {
-                fillTo(nextMultipleOf(SMALL_FILL_BYTES));
+                fillTo(nextMultipleOf(aheadStepBytes));
             }
             return isDue;
         }

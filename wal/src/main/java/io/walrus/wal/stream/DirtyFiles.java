@@ -48,6 +48,11 @@ public final class DirtyFiles {
                                         || !one.stream().chain().holds(one.file())));
     }
 
+    /** Drops the files of streams that the caller is about to sync. No other sync may run. */
+    public void forget(Set<Stream> streams) {
+        queue.removeIf(one -> streams.contains(one.stream()));
+    }
+
     /** Counts them one by one. */
     public int count() {
         return queue.size();

@@ -87,7 +87,9 @@ public final class FutureCompleter {
             } catch (RuntimeException | Error unexpected) {
                 health.fail(unexpected);
             }
-            at.stream.futureCompleted();
+            if (at.isCounted) {
+                at.stream.futureCompleted();
+            }
             at = following;
         }
     }

@@ -122,8 +122,11 @@ public final class Stream implements FileIo.Ends {
             }
             PendingCommit pending = PendingCommit.async(this, new CompletableFuture<>());
             pending.isQuick = isQuick;
+            pending.isCounted = !engine.acks().isJournaled();
             submit(pending, file, body);
-            openFutures.incrementAndGet();
+            if (pending.isCounted) {
+                openFutures.incrementAndGet();
+            }
             waits = true;
             return pending.future();
         } catch (RuntimeException | Error thrown) {
@@ -176,6 +179,7 @@ public final class Stream implements FileIo.Ends {
         }
         PendingCommit pending = PendingCommit.async(this, new CompletableFuture<>());
         pending.result = first;
+        pending.isCounted = true;
         pending.settle(null);
         openFutures.incrementAndGet();
         engine.completer().complete(pending);
@@ -299,44 +303,75 @@ public final class Stream implements FileIo.Ends {
         try {
             chain.extend(nextOffset, paddedBytes, createdMillis);
         } catch (WalException refused) {
-            if (refused.kind() == WalException.Kind.FULL) {
-                engine.observer().full(name);
-            }
-            throw refused;
+            throw observed(refused);
         }
+    }
+
+    private WalException observed(WalException refused) {
+        if (refused.kind() == WalException.Kind.FULL) {
+            engine.observer().full(name);
+        }
+        return refused;
     }
 
     private void put(StreamFile file, FrameBody body, int frameBytes, long millis)
             throws IOException {
         int position = file.usedBytes();
-        int padded = FrameFormat.padded(frameBytes);
         file.bytes().ensureBuffer(position, frameBytes, this);
-        ByteBuffer to = reserve(file, position, frameBytes);
-        int at = file.bytes().index(position);
-        body.put(to, at + FrameFormat.HEADER_BYTES);
+        if (!writeThrough(file, body, frameBytes, millis)) {
+            ByteBuffer to = reserve(file, position, frameBytes);
+            encode(file, body, millis, to, file.bytes().index(position));
+            file.bytes().commit(position, frameBytes);
+        }
         date(body, millis);
-        FrameFormat.seal(
-                to,
-                viewOf(to),
-                crc,
-                at,
-                frameBytes,
-                (int) id,
-                file.durableBytes(),
-                nextOffset,
-                lastTimestampMillis,
-                body.count(),
-                body.flags(),
-                file.header().salt());
-        file.bytes().commit(position, frameBytes);
-        file.appended(nextOffset, body.count(), position + padded);
+        file.appended(nextOffset, body.count(), position + FrameFormat.padded(frameBytes));
         nextOffset += body.count();
-        if (file.startsFillingAhead()) {
+        if (file.startsFillingAhead(engine.clock().wall())) {
             chain.fillAhead(file);
         }
         if (file.usedBytes() > file.sizeBytes() / 2) {
             chain.prepareAhead();
         }
+    }
+
+    /** Writes a large frame with one system call; returns false if it must be reserved instead. */
+    private boolean writeThrough(StreamFile file, FrameBody body, int frameBytes, long millis)
+            throws IOException {
+        if (!file.bytes().writesThrough(frameBytes)) {
+            return false;
+        }
+        ByteBuffer scratch = engine.files().borrowScratch(frameBytes);
+        if (scratch == null) {
+            return false;
+        }
+        try {
+            requireReserve(file, file.usedBytes() + frameBytes);
+
+            encode(file, body, millis, scratch, 0);
+            file.writeThrough(scratch.limit(frameBytes));
+            return true;
+        } catch (WalException refused) {
+            throw observed(refused);
+        } finally {
+            engine.files().returnScratch(scratch);
+        }
+    }
+
+    private void encode(StreamFile file, FrameBody body, long millis, ByteBuffer to, int at) {
+        body.put(to, at + FrameFormat.HEADER_BYTES);
+        FrameFormat.seal(
+                to,
+                viewOf(to),
+                crc,
+                at,
+                FrameFormat.HEADER_BYTES + body.bytes(),
+                (int) id,
+                file.durableBytes(),
+                nextOffset,
+                Math.max(lastTimestampMillis, millis),
+                body.count(),
+                body.flags(),
+                file.header().salt());
     }
 
     private void date(FrameBody body, long millis) {
@@ -349,15 +384,19 @@ public final class Stream implements FileIo.Ends {
     /** Reopens the file if it was closed; if that fails, nothing is written. */
     private ByteBuffer reserve(StreamFile file, int position, int frameBytes) {
         try {
-            if (!file.isFilledTo(position + frameBytes) && !chain.mayUseReserve()) {
-                engine.reserve().requireWhole();
-            }
+            requireReserve(file, position + frameBytes);
             return file.reserve(position, frameBytes, engine.clock().wall());
         } catch (IOException refused) {
             if (FullDisk.isToldBy(refused)) {
                 engine.observer().full(name);
             }
             throw DiskErrors.of("store an append", file.path(), refused);
+        }
+    }
+
+    private void requireReserve(StreamFile file, int endPosition) {
+        if (!file.isFilledTo(endPosition) && !chain.mayUseReserve()) {
+            engine.reserve().requireWhole();
         }
     }
 

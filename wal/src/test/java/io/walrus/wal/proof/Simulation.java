@@ -313,6 +313,7 @@ public final class Simulation {
                         case 2, 3 -> 500 + random.nextInt(3000);
                         case 4 -> random.nextInt(12) == 0 ? 90_000 : 9_000;
                         case 5, 6, 7 -> setting.hasBigFiles() ? 9_000 : 100;
+                        case 8 -> setting.hasBigFiles() && random.nextInt(4) == 0 ? 270_000 : 100;
                         default -> 24 + random.nextInt(200);
                     };
             payloads.add(topic.nextPayload(size));

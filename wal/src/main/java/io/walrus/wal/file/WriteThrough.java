@@ -1,0 +1,89 @@
+package io.walrus.wal.file;
+
+import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.format.JournalRecord;
+import io.walrus.wal.health.DiskErrors;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes large frames straight to one file, without filling their range with zeros first. The write
+ * itself allocates the space, before the append is acknowledged.
+ *
+ * <p>A full disk may accept only the start of a frame. That part is erased and synced before the
+ * append is refused. Otherwise recovery could take it for damage, or even for a whole frame if the
+ * rest consists of zeros. The monitor is held while a frame is erased.
+ */
+final class WriteThrough {
+    private static final int FRAME_BYTES_MAX = 2 << 20;
+
+    private final FileHandle handle;
+    private final UnbufferedFileIo file;
+
+    /** After a refusal the file is filled first, so that retries on a full disk cost no sync. */
+    private boolean wasRefused;
+
+    private @Nullable Throwable eraseFailure;
+
+    WriteThrough(FileHandle handle, UnbufferedFileIo file) {
+        this.handle = handle;
+        this.file = file;
+    }
+
+    /**
+     * The journal would need a copy of a smaller frame. Such frames also gain nothing, because
+     * Linux caches small writes in small pieces, which costs more than filling a large range.
+     */
+    boolean takes(int frameBytes) {
+        return !JournalRecord.holds(frameBytes) && frameBytes <= FRAME_BYTES_MAX && !wasRefused;
+    }
+
+    /** See {@link FileIo#writeThrough}. */
+    void write(int position, ByteBuffer frame) throws IOException {
+        DiskFile to;
+        try {
+            // An empty fill maps the file, which must precede a write; see FileHandle.mapped.
+            file.fill(position, position);
+            to = handle.acquire();
+        } catch (IOException refused) {
+            throw DiskErrors.of("store an append", handle.path(), refused);
+        }
+        try {
+            to.write(position, frame);
+        } catch (IOException refused) {
+            wasRefused = true;
+            erase(to, position, frame.rewind());
+            throw DiskErrors.of("store an append", handle.path(), refused);
+        } finally {
+            handle.wrote();
+            handle.release();
+        }
+    }
+
+    /** Overwrites only what has reached the file, because the rest has no space on the disk. */
+    private synchronized void erase(DiskFile in, int position, ByteBuffer scratch)
+            throws IOException {
+        try {
+            int written = in.read(position, scratch);
+            while (written > 0 && scratch.get(written - 1) == 0) {
+                written--;
+            }
+            if (written > 0) {
+                FileFactory.fill(in, position, (long) position + written);
+                in.force(position, position + written);
+            }
+        } catch (IOException | RuntimeException | Error failed) {
+            eraseFailure = failed;
+            throw failed;
+        }
+    }
+
+    /** Called after each sync of the file, since the system may report lost pages only once. */
+    synchronized void requireNoFailure() throws IOException {
+        if (eraseFailure != null) {
+            throw new IOException(
+                    "could not erase a refused append in " + handle.path(), eraseFailure);
+        }
+    }
+}
