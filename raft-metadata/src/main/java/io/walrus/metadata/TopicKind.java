@@ -126,4 +126,12 @@ public enum TopicKind {
                         + " is reserved for the committed offsets of Kafka consumer groups; choose another name"
                 : "topics named __group.<number>.<name> are reserved for the state of groups; use the 'walrus group' commands, or GROUP and GROUPSET";
     }
+
+    /**
+     * Returns the number of partitions that count towards the cluster's limit. Those of {@link
+     * #CURSORS} do not, because no client has asked for them.
+     */
+    public static int countedIn(ClusterMetadata view) {
+        return view.topics().size() - view.partitionsOf(CURSORS_TOPIC).size();
+    }
 }

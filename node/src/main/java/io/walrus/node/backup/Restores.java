@@ -13,6 +13,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.RestoreCommand;
 import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.replica.RestoredSegments;
@@ -134,7 +135,8 @@ public final class Restores {
         }
         if (command instanceof RestoreCommand.BeginTopicRestore) {
             checkLimit(
-                    "the cluster would have", (long) metadata.view().topics().size() + partitions);
+                    "the cluster would have",
+                    (long) TopicKind.countedIn(metadata.view()) + partitions);
         }
         return Upgrades.propose(metadata, command)
                 .thenCompose(

@@ -11,6 +11,7 @@ import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.segment.NextLeader;
@@ -102,7 +103,7 @@ public final class TopicChanges {
      */
     Optional<RefusedException> refusalToAdd(int partitions) {
         ClusterMetadata view = metadata.view();
-        int count = view.topics().size();
+        int count = TopicKind.countedIn(view);
         if (partitions > topicsMax - count - registering.size()) {
             count += (int) registering.stream().filter(name -> view.topic(name).isEmpty()).count();
         }

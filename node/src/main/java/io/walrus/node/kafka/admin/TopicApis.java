@@ -2,6 +2,7 @@ package io.walrus.node.kafka.admin;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
@@ -242,10 +243,10 @@ final class TopicApis {
                                     asked));
         }
         int limit = services.options().topicsMax();
-        if (view.topics().size() + asked - current > limit) {
+        if (TopicKind.countedIn(view) + asked - current > limit) {
             throw new PolicyViolationException(
                     "the cluster has %d partitions and this node's limit is %d; delete some topics, or restart the node with a higher --topics-max"
-                            .formatted(view.topics().size(), limit));
+                            .formatted(TopicKind.countedIn(view), limit));
         }
     }
 
