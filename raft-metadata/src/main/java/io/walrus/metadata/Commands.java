@@ -171,6 +171,12 @@ final class Commands {
         if (command instanceof TransactionChange change) {
             return TransactionChanges.apply(state, change);
         }
+        if (command instanceof OpenSegmentsCommand.TakeOver takeOver) {
+            return OpenSegmentsCommands.takeOver(state, takeOver);
+        }
+        if (command instanceof OpenSegmentsCommand.UseSegments use) {
+            return OpenSegmentsCommands.use(state, use);
+        }
         if (command instanceof UseSegment use) {
             return SegmentCommands.use(state, use);
         }

@@ -78,6 +78,7 @@ public sealed interface MetadataCommand
                     SealReplicated,
                     SealWithSize,
                     UseSegment,
+                    OpenSegmentsCommand,
                     ChangeReplica,
                     OperationsCommand.DropReplica,
                     RestoreSegment,

@@ -126,23 +126,27 @@ final class SegmentCommands {
             return Commands.refused(
                     state, RefusalCode.WRONG_STATE, SegmentState.OPEN, segment.state());
         }
-        if (segment.isUnused() && command.next().isPresent()) {
-            return move(state, topic, segment, command.next().get());
+        return interrupt(state, topic, command.next());
+    }
+
+    /** Takes the topic's open segment from its leader. */
+    static Transition interrupt(
+            ClusterMetadata state, TopicMetadata topic, Optional<Placement> next) {
+        SegmentMetadata segment = topic.lastSegment();
+        if (segment.isUnused() && next.isPresent()) {
+            return move(state, topic, segment, next.get());
         }
         Optional<Transition> misplaced =
-                command.next()
-                        .flatMap(
-                                placement ->
-                                        checkPlacement(state, state.replicasOf(topic), placement));
+                next.flatMap(
+                        placement -> checkPlacement(state, state.replicasOf(topic), placement));
         if (misplaced.isPresent()) {
             return misplaced.get();
         }
         TopicMetadata sealing =
-                replaced(topic, segment.sealing(command.epoch() + 1), topic.cursor());
+                replaced(topic, segment.sealing(segment.epoch() + 1), topic.cursor());
         return Commands.changed(
                 state.withTopic(
-                        command.next()
-                                .map(placement -> opened(state, sealing, placement, false))
+                        next.map(placement -> opened(state, sealing, placement, false))
                                 .orElse(sealing)));
     }
 
@@ -175,10 +179,12 @@ final class SegmentCommands {
             return Commands.refused(
                     state, RefusalCode.WRONG_STATE, SegmentState.OPEN, segment.state());
         }
-        return segment.isUnused()
-                ? Commands.changed(
-                        state.withTopic(replaced(topic, segment.withUnused(false), topic.cursor())))
-                : Commands.unchanged(state);
+        return segment.isUnused() ? markUsed(state, topic) : Commands.unchanged(state);
+    }
+
+    static Transition markUsed(ClusterMetadata state, TopicMetadata topic) {
+        SegmentMetadata used = topic.lastSegment().withUnused(false);
+        return Commands.changed(state.withTopic(replaced(topic, used, topic.cursor())));
     }
 
     static Transition completeSeal(ClusterMetadata state, CompleteSeal command) {

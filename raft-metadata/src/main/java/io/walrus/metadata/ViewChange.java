@@ -41,7 +41,9 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
             return whole(next);
         }
         Set<String> names = new TreeSet<>();
-        if (next.topics() != before.topics()) {
+        if (command instanceof OpenSegmentsCommand many) {
+            many.partitions().forEach(names::add);
+        } else if (next.topics() != before.topics()) {
             String about = command.about().orElseThrow();
             names.add(about);
             if (command instanceof DelegationCommand delegation) {

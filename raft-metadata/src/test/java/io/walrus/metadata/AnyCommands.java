@@ -104,7 +104,19 @@ public final class AnyCommands {
         Arbitrary<MetadataCommand> giveUp =
                 Combinators.combine(segments(), topicIds, Arbitraries.of(true, false))
                         .as(GiveUpSegment::new);
-        return Arbitraries.oneOf(traits, cursor, drop, restore, giveUp);
+        Arbitrary<SortedMap<String, Long>> open =
+                Arbitraries.maps(names(), epochs()).ofMaxSize(2).map(TreeMap::new);
+        Arbitrary<MetadataCommand> takeOver =
+                Combinators.combine(ids(), placements(), open)
+                        .as(
+                                (id, next, epochs) ->
+                                        new OpenSegmentsCommand.TakeOver(
+                                                id,
+                                                List.of(
+                                                        new OpenSegmentsCommand.Move(
+                                                                next, epochs))));
+        Arbitrary<MetadataCommand> use = open.map(OpenSegmentsCommand.UseSegments::new);
+        return Arbitraries.oneOf(traits, cursor, drop, restore, giveUp, takeOver, use);
     }
 
     private static Arbitrary<MetadataCommand> others() {

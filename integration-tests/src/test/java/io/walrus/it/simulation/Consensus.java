@@ -3,7 +3,6 @@ package io.walrus.it.simulation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
-import io.walrus.metadata.MetadataCommand.BeginSeal;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
@@ -158,7 +157,7 @@ final class Consensus {
         leader.advance(state().version());
     }
 
-    private void proposeSeal(Member leader, BeginSeal seal) {
+    private void proposeSeal(Member leader, MetadataCommand seal) {
         leader.propose(seal)
                 .thenRun(() -> termOf(leader).ifPresent(now -> now.takeovers().sealEnded(seal)));
     }

@@ -72,6 +72,40 @@ final class ScriptedManyTopicsTest {
                 });
     }
 
+    @Test
+    void topicsResumeAfterATakeoverWithFewCommands() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
+                    time.runFor(200);
+                    askAll(script, Command.Register::new);
+                    askAll(script, topic -> new Command.Append(topic, Buffer.buffer(topic)));
+                    long interrupted =
+                            segments(script).filter(segment -> segment.leaderNode() == 3).count();
+                    long before = script.cluster.consensus.state().version();
+
+                    script.cluster.machine(3).kill();
+                    time.runFor(1_000);
+                    askAll(script, topic -> new Command.Append(topic, Buffer.buffer("later")));
+                    time.runFor(1_000);
+
+                    assertThat(segments(script))
+                            .noneMatch(segment -> segment.state() == SegmentState.SEALING);
+                    assertThat(script.cluster.consensus.state().version() - before)
+                            .as("one seal for each segment, and a few shared commands")
+                            .isBetween(interrupted, interrupted + interrupted / 2);
+                    assertThat(askAll(script, Command.Get::new))
+                            .isEqualTo(
+                                    TOPICS.stream()
+                                            .map(topic -> new Reply.OkPayload(Buffer.buffer(topic)))
+                                            .toList());
+                    assertThat(askAll(script, Command.Get::new))
+                            .containsOnly(new Reply.OkPayload(Buffer.buffer("later")));
+                });
+    }
+
     private static List<Reply> askAll(Script script, Function<String, Command> request) {
         List<Future<Reply>> replies =
                 TOPICS.stream()

@@ -78,6 +78,9 @@ final class AppendQueue {
     /** Null while no append waits. */
     private Waiters.@Nullable Waiter waiter;
 
+    /** Whether the waiter has had an append that depends on the earlier segments. */
+    private boolean awaitsRecovery;
+
     /** By number, so that a refused append comes back to its place. */
     private final NavigableMap<Long, PendingAppend> waiting = new TreeMap<>();
 
@@ -146,6 +149,12 @@ final class AppendQueue {
         if (waiter == null) {
             waiter = waiters.add(this::retry).on(Waiters.Event.LEADER, topic, this::flush);
             waiter.retrySoon();
+            awaitsRecovery = false;
+        }
+        if (!awaitsRecovery
+                && (append.request().needsOffset() || !append.request().first().isNone())) {
+            awaitsRecovery = true;
+            waiter.on(Waiters.Event.RECOVERY, topic, NOTHING);
         }
     }
 

@@ -13,6 +13,7 @@ import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -35,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * when it has been unable to acknowledge for 1.5 seconds. It waits 5 seconds if its followers are
  * live and another node can replace them.
  *
- * <p>{@code Recoveries} runs 512 recoveries at a time, so that they share requests, syncs and Raft
- * entries. It starts with the topics that clients are waiting for.
+ * <p>Plain appends need no recovery, so a large backlog gives way to them for a moment ({@link
+ * RecoveryPause}).
  */
 final class Recoveries {
 
@@ -65,6 +66,7 @@ final class Recoveries {
     private final Set<StoredSegment> failed = new LinkedHashSet<>();
     private final Map<StoredSegment, RecoveryRun> running = new LinkedHashMap<>();
     private final Set<StoredSegment> recent = new LinkedHashSet<>();
+    private final RecoveryPause pause = new RecoveryPause();
     private long ticks;
     private volatile boolean isStopped;
 
@@ -82,14 +84,26 @@ final class Recoveries {
         this.ticker = Ticker.started(links.scheduler(), TICK_MILLIS, this::tick);
     }
 
-    /** Queues the topic's sealing segments, if recovering them is this node's task. */
-    void add(TopicMetadata topic) {
-        add(topic, store.writers().isAwaited(topic.name()));
+    /** Queues the topics' sealing segments, if recovering them is this node's task. */
+    void add(Collection<TopicMetadata> topics) {
+        topics.forEach(topic -> queue(topic, store.writers().isAwaited(topic.name())));
+        starting.request();
     }
 
     /** Like {@link #add}, and moves them to the front because a client is waiting. */
     void hurry(String topic) {
-        metadata.view().topic(topic).ifPresent(known -> add(known, true));
+        metadata.view().topic(topic).ifPresent(known -> queue(known, true));
+        starting.request();
+    }
+
+    /** Notes that this node has begun to write a segment, perhaps after an interrupted one. */
+    synchronized void onOpened(StoredSegment segment) {
+        if (segment.number() > 1) {
+            StoredSegment previous = segment.topic().segment(segment.number() - 1);
+            if (ordinary.contains(previous) || doubtful.contains(previous)) {
+                pause.extend();
+            }
+        }
     }
 
     /** Starts no further run. */
@@ -97,7 +111,7 @@ final class Recoveries {
         isStopped = true;
     }
 
-    private void add(TopicMetadata topic, boolean isUrgent) {
+    private void queue(TopicMetadata topic, boolean isUrgent) {
         if (isStopped || !recovers(topic)) {
             return;
         }
@@ -109,8 +123,14 @@ final class Recoveries {
                 Set<StoredSegment> queue =
                         isUrgent ? urgent : hasLiveQuorum(view, segment) ? ordinary : doubtful;
                 enqueue(StoredSegment.of(topic, segment.number()), queue, isUrgent);
+                if (segment.holders(view).stream()
+                                .filter(node -> node != segment.leaderNode())
+                                .count()
+                        < 2) {
+                    // All of its entries may be on a single node until it is recovered.
+                    endPause();
+                }
                 ticker.request();
-                starting.request();
             }
         }
     }
@@ -140,7 +160,16 @@ final class Recoveries {
                 && !ordinary.contains(segment)
                 && !doubtful.contains(segment)) {
             queue.add(segment);
+            pause.extend();
         }
+    }
+
+    private synchronized void endPause() {
+        pause.end();
+    }
+
+    private synchronized int backlog() {
+        return ordinary.size() + doubtful.size();
     }
 
     private CompletionStage<?> startRuns() {
@@ -155,6 +184,7 @@ final class Recoveries {
                 !urgent.isEmpty() ? urgent : !ordinary.isEmpty() ? ordinary : doubtful;
         if (isStopped
                 || queue.isEmpty()
+                || (urgent.isEmpty() && pause.holds(backlog()))
                 || recent.size() >= (urgent.isEmpty() ? 1 : 2) * RUNS_MAX) {
             return Optional.empty();
         }
@@ -223,6 +253,7 @@ final class Recoveries {
     }
 
     private synchronized void reorder() {
+        pause.tick(TICK_MILLIS, backlog());
         running.forEach(
                 (segment, run) -> {
                     if (run.ageMillis() >= RECENT_MILLIS) {

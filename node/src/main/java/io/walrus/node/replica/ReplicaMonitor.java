@@ -118,7 +118,8 @@ public final class ReplicaMonitor {
     }
 
     private void examineChanges(Set<Integer> live) {
-        boolean isAll = haveAllChanged.getAndSet(false) || !live.equals(lastLive);
+        boolean isWhole = haveAllChanged.getAndSet(false);
+        boolean isAll = isWhole || !live.equals(lastLive);
         boolean hasNewNode = !lastLive.containsAll(live);
         List<String> names = PendingSets.takeAll(changed);
         // Read last, so that it includes every change that was just taken.
@@ -127,7 +128,8 @@ public final class ReplicaMonitor {
                 isAll
                         ? view.topics().values()
                         : names.stream().flatMap(name -> view.topic(name).stream()).toList();
-        if (isAll || names.stream().anyMatch(name -> mayBeDeleted(name, view))) {
+        // A segment that lags is watched already, so a change of the live nodes adds none.
+        if (isWhole || names.stream().anyMatch(name -> mayBeDeleted(name, view))) {
             replication.watchAll();
         }
         lastLive = Set.copyOf(live);

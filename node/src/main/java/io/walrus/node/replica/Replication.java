@@ -110,7 +110,7 @@ public final class Replication implements Replicas {
     /** Recovers, replaces and copies those segments of the topics that need it. */
     void examine(ClusterMetadata view, Collection<TopicMetadata> topics) {
         topics.forEach(damaged::examine);
-        topics.forEach(recoveries::add);
+        recoveries.add(topics);
         repair.examine(view, topics);
     }
 
@@ -208,6 +208,7 @@ public final class Replication implements Replicas {
                                         links,
                                         budget));
         watch(segment);
+        recoveries.onOpened(segment);
         return (offset, entries, appendedAt) -> {
             set.written(offset, entries, appendedAt);
             watch(segment);
@@ -270,8 +271,8 @@ public final class Replication implements Replicas {
     }
 
     @Override
-    public void recover(TopicMetadata topic) {
-        recoveries.add(topic);
+    public void recover(Collection<TopicMetadata> topics) {
+        recoveries.add(topics);
     }
 
     @Override

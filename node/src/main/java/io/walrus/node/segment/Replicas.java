@@ -9,6 +9,7 @@ import io.walrus.node.storage.ReplicaFeed;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Stalls;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -30,7 +31,7 @@ public interface Replicas {
     void close(StoredSegment segment);
 
     /** Finds the count of the segments whose leaders are gone, if that is this node's task. */
-    void recover(TopicMetadata topic);
+    void recover(Collection<TopicMetadata> topics);
 
     /** Where the shared cursor stands that this node moved as the leader of that segment. */
     CompletionStage<CursorPosition> cursor(StoredTopic topic, int segment);

@@ -3,7 +3,6 @@ package io.walrus.node.segment;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
-import io.walrus.metadata.UseSegment;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.DurableQuorum;
 import io.walrus.node.storage.SegmentDemand;
@@ -29,7 +28,7 @@ import java.util.function.Predicate;
  * <p>An open segment exists only in the metadata until the first append or the first move of the
  * shared cursor needs it ({@code SegmentOpener}). It is marked as unused if it follows a takeover,
  * a drain, a restart, a change in the number of replicas, or an empty segment. The leader must
- * clear that mark with {@code UseSegment}, and see the result in its own view, before it writes. A
+ * clear that mark ({@link UnusedMarks}), and see the result in its own view, before it writes. A
  * topic's first segment and the successor of a full one start as used, so busy topics do not pay
  * for this Raft write.
  *
@@ -47,6 +46,7 @@ public final class SegmentOpener implements SegmentDemand {
 
     private final LeaseHolder self;
     private final MetadataService metadata;
+    private final UnusedMarks marks;
     private final SegmentStore store;
     private final Rollover rollover;
     private final Replicas replicas;
@@ -55,7 +55,7 @@ public final class SegmentOpener implements SegmentDemand {
     private final Map<StoredSegment, CompletableFuture<Void>> opening = new ConcurrentHashMap<>();
 
     /**
-     * @param isAwaited whether requests are waiting for a topic on this node
+     * @param isAwaited whether requests on this node may be waiting for the recovery of a topic
      */
     public SegmentOpener(
             LeaseHolder self,
@@ -67,6 +67,7 @@ public final class SegmentOpener implements SegmentDemand {
             Predicate<String> isAwaited) {
         this.self = self;
         this.metadata = metadata;
+        this.marks = new UnusedMarks(metadata);
         this.store = store;
         this.rollover = rollover;
         this.replicas = replicas;
@@ -107,7 +108,7 @@ public final class SegmentOpener implements SegmentDemand {
             rollover.start(segment);
             throw Reason.RECOVERING.refusal(segment + " is moving to live nodes; try again");
         }
-        return metadata.propose(new UseSegment(segment.id(), known.epoch()));
+        return marks.clear(segment.id(), known.epoch());
     }
 
     private CompletionStage<Void> openWriter(StoredSegment segment) {

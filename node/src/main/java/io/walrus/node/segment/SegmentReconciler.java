@@ -13,6 +13,7 @@ import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -102,7 +103,7 @@ public final class SegmentReconciler {
             // One change may cover the whole life of a topic.
             sweeps.extend();
         }
-        topicsIn(view, change).forEach(topic -> reconcile(view, topic));
+        reconcile(view, topicsIn(view, change).toList());
         return before == null || !lost.isEmpty();
     }
 
@@ -126,12 +127,17 @@ public final class SegmentReconciler {
             deleted.add(segment.topic());
             sweeps.begin();
         } else {
-            segment.topic().knownIn(view).ifPresent(topic -> reconcile(view, topic));
+            reconcile(view, segment.topic().knownIn(view).stream().toList());
         }
     }
 
     int ledCount() {
         return led.size();
+    }
+
+    private void reconcile(ClusterMetadata view, List<TopicMetadata> topics) {
+        topics.forEach(topic -> reconcile(view, topic));
+        replicas.recover(topics);
     }
 
     private void reconcile(ClusterMetadata view, TopicMetadata topic) {
@@ -146,7 +152,6 @@ public final class SegmentReconciler {
                 reconcile(view, StoredSegment.of(topic, known.number()), known);
             }
         }
-        replicas.recover(topic);
     }
 
     private void reconcile(ClusterMetadata view, StoredSegment segment, SegmentMetadata known) {

@@ -133,7 +133,7 @@ public final class SegmentWriters {
         return history.wasOpened(segment);
     }
 
-    /** Whether appends or other requests are waiting for the topic on this node. */
+    /** Whether requests on this node may be waiting for the recovery of the topic. */
     public boolean isAwaited(String topic) {
         return demand.isAwaited(topic);
     }

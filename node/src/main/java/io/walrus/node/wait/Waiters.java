@@ -42,6 +42,9 @@ public final class Waiters {
         ENTRIES,
         /** It may have a leader that can answer, or a writer that accepts appends. */
         LEADER,
+
+        /** Its interrupted segments may be sealed. Waiting for this hurries their recovery. */
+        RECOVERY,
         /** A group that reads it, or whose state it stores, may have entries to hand out. */
         WORK
     }
@@ -315,7 +318,7 @@ public final class Waiters {
         }
 
         void start(String partition) {
-            waiter.on(Event.LEADER, partition).retrySoon();
+            waiter.on(Event.LEADER, partition).on(Event.RECOVERY, partition).retrySoon();
         }
 
         private void run() {

@@ -52,6 +52,19 @@ class AppendQueueTest {
         assertThat(waiters.isAwaited(Waiters.Event.LEADER, "events")).isFalse();
     }
 
+    @Test
+    void numberedAppendHurriesARecoveryButAPlainOneDoesNot() {
+        routing.route = new Route.Opening(SECOND);
+        submit("a");
+        assertThat(waiters.isAwaited(Waiters.Event.RECOVERY, "events")).isFalse();
+
+        queue.submit(
+                new AppendRequest(bytes("b"), false, false, 0, new ProducerSequence(5, 0)),
+                10,
+                listener("b"));
+        assertThat(waiters.isAwaited(Waiters.Event.RECOVERY, "events")).isTrue();
+    }
+
     /** Its answer needs the lock, and may come before whoever woke it goes on. */
     @Test
     void aWriteIsStartedWithoutTheLock() {

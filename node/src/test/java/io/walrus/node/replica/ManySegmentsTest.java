@@ -38,6 +38,7 @@ final class ManySegmentsTest {
 
     private final FakeMetadata metadata = new FakeMetadata();
     private final ManualScheduler scheduler = new ManualScheduler();
+    private final List<String> fenced = new ArrayList<>();
     private final List<Sent> sent = new ArrayList<>();
     private final ReplicaLinks.Sender sender =
             new BulkSender(metadata, (node, one) -> send(one), (node, verb, many) -> send(many));
@@ -198,22 +199,10 @@ final class ManySegmentsTest {
 
     @Test
     void topicWithAWaitingClientIsRecoveredBeforeTheQueuedOnes(@TempDir Path dir) {
-        List<String> fenced = new ArrayList<>();
-        links.fenceHere(
-                (topic, fence) -> {
-                    fenced.add(fence.topic());
-                    return new CompletableFuture<>();
-                });
         try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
-            var recoveries =
-                    new Recoveries(
-                            metadata,
-                            links,
-                            open.store(),
-                            () -> Set.of(1, 2),
-                            new Stalls(scheduler));
             int count = Recoveries.RUNS_MAX + 10;
-            IntStream.range(0, count).forEach(number -> recoveries.add(interrupted("t" + number)));
+            Recoveries recoveries = recoveriesOf(open, count);
+            scheduler.advance(RecoveryPause.QUIET_MILLIS_MAX);
             assertThat(fenced).hasSize(Recoveries.RUNS_MAX);
 
             recoveries.hurry("t" + (count - 1));
@@ -221,6 +210,40 @@ final class ManySegmentsTest {
 
             scheduler.advance(1_100);
             assertThat(fenced).as("stuck recoveries do not block the rest").hasSize(count);
+        }
+    }
+
+    @Test
+    void backlogGivesWayToResumingTopicsForALimitedTime(@TempDir Path dir) {
+        try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
+            Recoveries recoveries = recoveriesOf(open, 300);
+            recoveries.hurry("t7");
+            for (int millis = 0; millis < RecoveryPause.TOTAL_MILLIS_MAX; millis += 100) {
+                assertThat(fenced).containsExactly("t7");
+                metadata.view()
+                        .topics()
+                        .values()
+                        .forEach(topic -> recoveries.onOpened(StoredSegment.of(topic, 2)));
+                scheduler.advance(100);
+            }
+            assertThat(fenced).hasSize(300);
+        }
+    }
+
+    @Test
+    void backlogStartsSoonIfNoTopicResumes(@TempDir Path dir) {
+        try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
+            recoveriesOf(open, 300);
+            scheduler.advance(RecoveryPause.QUIET_MILLIS_MAX);
+            assertThat(fenced).hasSize(300);
+        }
+    }
+
+    @Test
+    void backlogStartsAtOnceIfASegmentHasOneReplicaLeft(@TempDir Path dir) {
+        try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
+            recoveriesOf(open, 300).add(List.of(interrupted("pair", List.of(3, 1))));
+            assertThat(fenced).hasSize(301);
         }
     }
 
@@ -239,8 +262,25 @@ final class ManySegmentsTest {
         assertThat(second).isCompleted();
     }
 
-    private TopicMetadata interrupted(String name) {
-        metadata.apply(new MetadataCommand.CreateTopic(name, new Placement(3, List.of(3, 1, 2))));
+    /** Queues that many recoveries, none of which gets an answer. */
+    private Recoveries recoveriesOf(OpenStore open, int count) {
+        links.fenceHere(
+                (topic, fence) -> {
+                    fenced.add(fence.topic());
+                    return new CompletableFuture<>();
+                });
+        var recoveries =
+                new Recoveries(
+                        metadata, links, open.store(), () -> Set.of(1, 2), new Stalls(scheduler));
+        recoveries.add(
+                IntStream.range(0, count)
+                        .mapToObj(number -> interrupted("t" + number, List.of(3, 1, 2)))
+                        .toList());
+        return recoveries;
+    }
+
+    private TopicMetadata interrupted(String name, List<Integer> replicas) {
+        metadata.apply(new MetadataCommand.CreateTopic(name, new Placement(3, replicas)));
         TopicMetadata topic = metadata.view().topic(name).orElseThrow();
         metadata.apply(
                 new MetadataCommand.BeginSeal(

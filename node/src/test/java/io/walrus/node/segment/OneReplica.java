@@ -10,6 +10,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Stalls;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -32,7 +33,7 @@ record OneReplica(SegmentStore store) implements Replicas {
     public void close(StoredSegment segment) {}
 
     @Override
-    public void recover(TopicMetadata topic) {}
+    public void recover(Collection<TopicMetadata> topics) {}
 
     @Override
     public CompletionStage<CursorPosition> cursor(StoredTopic topic, int segment) {

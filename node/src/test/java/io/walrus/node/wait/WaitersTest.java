@@ -59,7 +59,7 @@ class WaitersTest {
 
         waiters.onChange(new ViewChange(ClusterMetadata.EMPTY, Optional.of(Set.of("a"))));
 
-        assertThat(woken).containsExactly("ENTRIES", "LEADER", "WORK");
+        assertThat(woken).containsExactly("ENTRIES", "LEADER", "RECOVERY", "WORK");
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeTraits;
+import io.walrus.metadata.OpenSegmentsCommand;
 import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.PartitionCommand;
@@ -97,6 +98,8 @@ final class TypeNames {
                 name = "checkpoint-producers"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = UseSegment.class, name = "use-segment"),
+        @JsonSubTypes.Type(value = OpenSegmentsCommand.UseSegments.class, name = "use-segments"),
+        @JsonSubTypes.Type(value = OpenSegmentsCommand.TakeOver.class, name = "take-over"),
         @JsonSubTypes.Type(value = GiveUpSegment.class, name = "give-up-segment"),
         @JsonSubTypes.Type(
                 value = CompactionCommand.BeginCompaction.class,

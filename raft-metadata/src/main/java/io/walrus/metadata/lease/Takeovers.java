@@ -3,11 +3,15 @@ package io.walrus.metadata.lease;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.LeaderRotation;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.BeginSeal;
 import io.walrus.metadata.MetadataCommand.ExpelNode;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.OpenSegmentsCommand;
+import io.walrus.metadata.OpenSegmentsCommand.Move;
+import io.walrus.metadata.OpenSegmentsCommand.TakeOver;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.ProposalId;
@@ -21,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +33,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -47,8 +53,11 @@ public final class Takeovers {
     private static final int BATCHED_SEALS_AT_ONCE = 4_096;
 
     private final LeaseTable leases;
-    private final Consumer<BeginSeal> propose;
-    private final Set<SegmentId> sealing = new HashSet<>();
+    private final Consumer<MetadataCommand> propose;
+
+    /** The partitions that have a proposal in flight. */
+    private final Set<String> sealing = new HashSet<>();
+
     private final SilentNodes silent = new SilentNodes();
 
     /** The nodes that get no lease until the outcome of a proposal is known. */
@@ -58,9 +67,9 @@ public final class Takeovers {
     private @Nullable SortedMap<Integer, NodeMetadata> nodesWithoutLoss;
 
     /**
-     * @param propose proposes a seal, and calls {@link #sealEnded} later
+     * @param propose proposes one or many seals, and calls {@link #sealEnded} later
      */
-    public Takeovers(LeaseTable leases, Consumer<BeginSeal> propose) {
+    public Takeovers(LeaseTable leases, Consumer<MetadataCommand> propose) {
         this.leases = leases;
         this.propose = propose;
     }
@@ -94,8 +103,12 @@ public final class Takeovers {
     }
 
     /** The proposal of a seal has ended, with any outcome. */
-    public void sealEnded(BeginSeal begin) {
-        sealing.remove(begin.segment());
+    public void sealEnded(MetadataCommand command) {
+        if (command instanceof TakeOver many) {
+            many.partitions().forEach(sealing::remove);
+        } else {
+            command.about().ifPresent(sealing::remove);
+        }
     }
 
     /** The nodes that may be given new segments: they hold a lease and are not draining. */
@@ -145,6 +158,9 @@ public final class Takeovers {
                             && !segment.get().isLeaderLost(view);
             return takesAway ? OptionalInt.of(segment.get().leaderNode()) : OptionalInt.empty();
         }
+        if (proposal.command() instanceof TakeOver takeOver) {
+            return OptionalInt.of(takeOver.nodeId());
+        }
         if (proposal.command() instanceof RegisterNode register) {
             Optional<NodeMetadata> before = view.node(register.node().id());
             boolean replaces =
@@ -162,7 +178,7 @@ public final class Takeovers {
 
     private static Outcome stillAlive(Proposal proposal, int victim) {
         RefusalCode code =
-                proposal.command() instanceof BeginSeal
+                proposal.command() instanceof MetadataCommand.OfSegments
                         ? RefusalCode.LEASE_HELD
                         : RefusalCode.NODE_ALIVE;
         return new Outcome.Refused(
@@ -199,7 +215,26 @@ public final class Takeovers {
                             + " other nodes",
                     nodeId);
         }
-        seals.forEach(this::seal);
+        if (view.featureLevel() < FeatureLevel.RECOVERY) {
+            seals.forEach(this::seal);
+            return;
+        }
+        for (int from = 0; from < seals.size(); from += OpenSegmentsCommand.SEGMENTS_MAX) {
+            int to = Math.min(seals.size(), from + OpenSegmentsCommand.SEGMENTS_MAX);
+            sealTogether(nodeId, seals.subList(from, to));
+        }
+    }
+
+    private void sealTogether(int nodeId, List<BeginSeal> seals) {
+        Map<Placement, SortedMap<String, Long>> epochs = new LinkedHashMap<>();
+        for (BeginSeal seal : seals) {
+            sealing.add(seal.segment().topic());
+            epochs.computeIfAbsent(seal.next().orElseThrow(), next -> new TreeMap<>())
+                    .put(seal.segment().topic(), seal.epoch());
+        }
+        List<Move> moves = new ArrayList<>();
+        epochs.forEach((next, some) -> moves.add(new Move(next, some)));
+        propose.accept(new TakeOver(nodeId, moves));
     }
 
     /**
@@ -243,7 +278,7 @@ public final class Takeovers {
                 continue;
             }
             SegmentId id = new SegmentId(topic.name(), open.get().number());
-            if (!sealing.contains(id)) {
+            if (!sealing.contains(topic.name())) {
                 int next = LeaderRotation.successor(view, topic, live).orElseThrow();
                 Placement placement = ReplicaPlacement.next(view, topic, next, live);
                 seals.add(new BeginSeal(id, open.get().epoch(), Optional.of(placement)));
@@ -253,7 +288,7 @@ public final class Takeovers {
     }
 
     private void seal(BeginSeal begin) {
-        sealing.add(begin.segment());
+        sealing.add(begin.segment().topic());
         propose.accept(begin);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.BeginSeal;
 import io.walrus.metadata.MetadataCommand.CreateTopic;
@@ -12,6 +13,9 @@ import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.MetadataCommand.RollOver;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.OpenSegmentsCommand;
+import io.walrus.metadata.Proposal;
+import io.walrus.metadata.ProposalId;
 import io.walrus.metadata.SegmentId;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +102,7 @@ final class LeaseTest {
     @Test
     void nodeKeepsItsSegmentsWhileItsHeartbeatsArrive() {
         var table = new LeaseTable(TERMS, 0);
-        List<BeginSeal> seals = new ArrayList<>();
+        List<MetadataCommand> seals = new ArrayList<>();
         var takeovers = new Takeovers(table, seals::add);
         table.grant(2, 2_000 * MILLI);
         table.heard(1, 1_500 * MILLI);
@@ -107,7 +111,42 @@ final class LeaseTest {
         assertThat(seals).isEmpty();
 
         takeovers.tick(view, 2_500 * MILLI);
-        assertThat(seals).extracting(BeginSeal::segment).containsExactly(FIRST);
+        assertThat(seals)
+                .containsExactly(new BeginSeal(FIRST, 1, Optional.of(Placement.single(2))));
+    }
+
+    @Test
+    void takeoverNeedsFewCommandsAndRepeatsOnlyThoseThatHaveEnded() {
+        view = view.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY)).next();
+        for (int number = 0; number < OpenSegmentsCommand.SEGMENTS_MAX; number++) {
+            view = view.apply(new CreateTopic("t" + number, Placement.single(1))).next();
+        }
+        var table = new LeaseTable(TERMS, 0);
+        List<MetadataCommand> commands = new ArrayList<>();
+        var takeovers = new Takeovers(table, commands::add);
+        table.grant(2, 2_000 * MILLI);
+
+        takeovers.tick(view, 2_000 * MILLI);
+        assertThat(commands).hasSize(2);
+        takeovers.sealEnded(commands.remove(0));
+        takeovers.tick(view, 2_100 * MILLI);
+
+        assertThat(commands).hasSize(2);
+        commands.forEach(command -> view = view.apply(command).next());
+        assertThat(view.topics().values()).allMatch(topic -> topic.lastSegment().leaderNode() == 2);
+    }
+
+    @Test
+    void takeoverWaitsForTheLeaseAndThenFencesTheNode() {
+        var table = new LeaseTable(TERMS, 0);
+        var takeovers = new Takeovers(table, command -> {});
+        var proposal =
+                new Proposal(
+                        new ProposalId(2, "s2", 1), new OpenSegmentsCommand.TakeOver(1, List.of()));
+
+        assertThat(takeovers.admit(proposal, view, node -> true, true, 999 * MILLI)).isPresent();
+        assertThat(takeovers.admit(proposal, view, node -> true, true, 1_000 * MILLI)).isEmpty();
+        assertThat(table.grant(1, 1_001 * MILLI)).isFalse();
     }
 
     @Test

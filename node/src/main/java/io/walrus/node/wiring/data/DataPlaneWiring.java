@@ -372,7 +372,7 @@ public final class DataPlaneWiring {
                                 rollover,
                                 replication,
                                 reconciler,
-                                topic -> waiters.isAwaited(Waiters.Event.LEADER, topic)));
+                                topic -> waiters.isAwaited(Waiters.Event.RECOVERY, topic)));
         this.maintenance =
                 new Maintenance(
                         metadata,

@@ -2,7 +2,6 @@ package io.walrus.metadata.raft.lease;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
-import io.walrus.metadata.MetadataCommand.BeginSeal;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
@@ -402,7 +401,7 @@ public final class LeaseGranter {
     /**
      * Thousands of seals can fail for one reason, so one failure is logged per heartbeat period.
      */
-    private void seal(BeginSeal begin) {
+    private void seal(MetadataCommand begin) {
         propose.apply(begin)
                 .whenCompleteAsync(
                         (outcome, failure) -> {
@@ -412,7 +411,7 @@ public final class LeaseGranter {
                                 LOG.log(
                                         System.Logger.Level.WARNING,
                                         "Takeover of {0}: {1}",
-                                        begin.segment(),
+                                        begin.about().orElse("the partitions of a node"),
                                         failure == null ? outcome : failure);
                             }
                         },
