@@ -55,7 +55,7 @@ final class KafkaLink {
     private final Deque<Call> unsent = new ArrayDeque<>();
 
     /** Some clients wait long enough to see the node's own timeouts. */
-    private final int timeoutMillis;
+    private int timeoutMillis;
 
     /** Null unless the connection is open. */
     private @Nullable Server server;
@@ -98,6 +98,12 @@ final class KafkaLink {
                         .setClientSoftwareName(softwareName)
                         .setClientSoftwareVersion("1");
         var unused = send(request, 3, ApiVersionsResponseData.class);
+        return this;
+    }
+
+    /** Waits long enough to see the node's own timeouts. */
+    KafkaLink withLongTimeout() {
+        timeoutMillis = Node.RPC_MILLIS + 1_000;
         return this;
     }
 
@@ -243,6 +249,7 @@ final class KafkaLink {
                         error ->
                                 error != Errors.NONE
                                         && error != Errors.OFFSET_OUT_OF_RANGE
+                                        && error != Errors.FETCH_SESSION_ID_NOT_FOUND
                                         && !(error == Errors.NOT_LEADER_OR_FOLLOWER
                                                 && followsRedirects));
     }

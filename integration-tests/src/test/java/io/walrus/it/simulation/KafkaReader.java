@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.requests.FetchMetadata;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.utils.Utils;
@@ -36,6 +37,12 @@ final class KafkaReader {
 
     /** Is closed after an error, so that the consumer looks for the leader again. */
     private Optional<KafkaLink> leader = Optional.empty();
+
+    /** The fetch session on that connection, and what it last knew of this consumer. */
+    private FetchMetadata session = FetchMetadata.LEGACY;
+
+    private long sessionPosition;
+    private long sessionEnd;
 
     private long position;
     private boolean isAtEnd;
@@ -87,6 +94,8 @@ final class KafkaReader {
                 .compose(
                         found -> {
                             leader = found;
+                            session =
+                                    time.chance(0.7) ? FetchMetadata.INITIAL : FetchMetadata.LEGACY;
                             return found.filter(link -> epoch >= 0)
                                     .map(this::validate)
                                     .orElseGet(Future::succeededFuture);
@@ -138,6 +147,11 @@ final class KafkaReader {
                                         new FetchRequestData.FetchTopic()
                                                 .setTopic(partition.topic)
                                                 .setPartitions(List.of(wanted))));
+        request.setSessionId(session.sessionId()).setSessionEpoch(session.epoch());
+        if (!session.isFull() && position == sessionPosition) {
+            request.setTopics(List.of());
+        }
+        sessionPosition = position;
         BiConsumer<Long, TopicRecord> sink = partition.startFetch(link.nodeId);
         return link.send(request, 12, FetchResponseData.class)
                 .compose(
@@ -149,6 +163,20 @@ final class KafkaReader {
 
     private Future<Void> fetched(
             KafkaLink link, FetchResponseData reply, BiConsumer<Long, TopicRecord> sink) {
+        if (reply.errorCode() != Errors.NONE.code()) {
+            partition.expect(
+                    reply.errorCode() == Errors.FETCH_SESSION_ID_NOT_FOUND.code(),
+                    () -> "a fetch in a session got " + reply);
+            session = FetchMetadata.INITIAL;
+            return Future.succeededFuture();
+        }
+        if (reply.sessionId() != FetchMetadata.INVALID_SESSION_ID) {
+            session = new FetchMetadata(reply.sessionId(), session.epoch() + 1);
+        }
+        if (reply.responses().isEmpty()) {
+            isAtEnd = position >= sessionEnd;
+            return Future.succeededFuture();
+        }
         FetchResponseData.PartitionData result = reply.responses().get(0).partitions().get(0);
         if (result.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
             return reset(link);
@@ -180,7 +208,8 @@ final class KafkaReader {
                 () ->
                         "the partition ends at %d, but a consumer is at %d"
                                 .formatted(result.highWatermark(), position));
-        isAtEnd = position >= result.highWatermark();
+        sessionEnd = result.highWatermark();
+        isAtEnd = position >= sessionEnd;
         return Future.succeededFuture();
     }
 
@@ -236,9 +265,11 @@ final class KafkaReader {
     /** Reads to the end, checks the last commit, and commits once more. */
     void finish() {
         isAtEnd = false;
-        insist("reach the end", () -> poll().map(polled -> isAtEnd));
+        long reportedEnd = partition.reportedEnd();
+        insist("reach the end", () -> poll().map(polled -> isAtEnd && position >= reportedEnd));
         insist("read its committed offset", commits::verify);
         insist("commit", () -> commits.commit(position));
+        leader.ifPresent(KafkaLink::close);
     }
 
     private void insist(String goal, Supplier<Future<Boolean>> attempt) {

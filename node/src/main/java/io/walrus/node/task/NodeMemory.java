@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *       256 KiB for the first few. A further connection that would have to wait gets {@code BUSY}
  *       and is closed.
  *   <li>{@code read_ahead} (2/16): Entries that are read ahead, and blocks of compressed segments
- *       that are cached or being written. Reading ahead and caching stop.
+ *       that are cached or being written. Kafka's fetch sessions may use a quarter. Reading ahead
+ *       and caching stop, and consumers fetch without a session.
  *   <li>{@code peers} (1/16): Requests from other nodes. They are served one socket read or frame
  *       at a time.
  *   <li>{@code replication} (1/16): Writes to other replicas. Each replica is sent one write at a

@@ -19,7 +19,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 public final class DataApis {
 
     private final KafkaServices services;
-    private final FetchReads reads;
+    private final FetchSessions sessions;
     private final OffsetQueries offsets;
     private final Pipelines pipelines;
 
@@ -28,7 +28,7 @@ public final class DataApis {
 
     public DataApis(KafkaServices services) {
         this.services = services;
-        this.reads = new FetchReads(services);
+        this.sessions = new FetchSessions(services);
         this.pipelines = new Pipelines(services);
         this.offsets = new OffsetQueries(services);
     }
@@ -37,11 +37,7 @@ public final class DataApis {
     public List<KafkaApi> apis() {
         return List.of(
                 new KafkaApi(ApiKeys.PRODUCE, 0, 12, this::produce),
-                new KafkaApi(
-                        ApiKeys.FETCH,
-                        4,
-                        17,
-                        request -> new Fetch(services, reads, request).start()),
+                new KafkaApi(ApiKeys.FETCH, 4, 17, sessions::fetch),
                 KafkaApi.of(ApiKeys.LIST_OFFSETS, 1, 7, offsets::listOffsets),
                 KafkaApi.of(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, offsets::epochEnds),
                 KafkaApi.query(

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Node;
@@ -31,8 +32,8 @@ import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Fetch request, which reads its partitions in rounds until it has enough or its time is up.
- * The node creates no fetch sessions, so clients name all their partitions in each request.
+ * One Fetch request, which reads its partitions in rounds until it has enough or its time is up. In
+ * a {@link FetchSession}, it reads only the partitions that are due, and each round may add some.
  *
  * <p>Rounds never overlap, and each starts on the connection's event loop. A round reserves memory
  * for the whole reply, but a request that waits holds only what it has read.
@@ -60,7 +61,8 @@ final class Fetch {
     private final MemoryBudget budget;
     private final Reservation reserved;
     private final long deadlineNanos;
-    private final List<PartitionFetch> fetches = new ArrayList<>();
+    private final List<PartitionFetch> fetches = new CopyOnWriteArrayList<>();
+    private final @Nullable FetchSession session;
     private final Waiters.Waiter waiter;
     private final FetchResponseData response = new FetchResponseData();
     private final CompletableFuture<KafkaReply> reply = new CompletableFuture<>();
@@ -78,7 +80,12 @@ final class Fetch {
     /** The size of a first record that a round could not take, and that the next one reserves. */
     private int oversizedBytes;
 
-    Fetch(KafkaServices services, FetchReads reads, KafkaRequest request) {
+    Fetch(
+            KafkaServices services,
+            FetchReads reads,
+            KafkaRequest request,
+            @Nullable FetchSession session) {
+        this.session = session;
         this.services = services;
         this.request = request;
         this.data = request.data(FetchRequestData.class);
@@ -93,10 +100,6 @@ final class Fetch {
     }
 
     CompletionStage<KafkaReply> start() {
-        if (data.sessionEpoch() > 0) {
-            return CompletableFuture.completedStage(
-                    KafkaReply.of(response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
-        }
         return isBehind() ? partitionReads.catchUp().thenCompose(isCurrent -> begin()) : begin();
     }
 
@@ -116,14 +119,19 @@ final class Fetch {
     }
 
     private CompletionStage<KafkaReply> begin() {
-        ClusterMetadata view = services.metadata().view();
-        data.topics().forEach(topic -> add(view, topic));
+        if (session == null) {
+            add(data.topics());
+        }
         round();
         return reply.whenComplete((answered, failure) -> waiter.cancel());
     }
 
+    static boolean usesTopicIds(KafkaRequest request) {
+        return request.version() >= VERSION_WITH_IDS;
+    }
+
     private @Nullable String nameOf(ClusterMetadata view, FetchTopic topic) {
-        return request.version() < VERSION_WITH_IDS
+        return !usesTopicIds(request)
                 ? topic.topic()
                 : services.topics()
                         .topic(view, topic.topicId())
@@ -131,7 +139,14 @@ final class Fetch {
                         .orElse(null);
     }
 
-    private void add(ClusterMetadata view, FetchTopic topic) {
+    private void add(List<FetchTopic> topics) {
+        ClusterMetadata view = services.metadata().view();
+        var added = new ArrayList<PartitionFetch>();
+        topics.forEach(topic -> add(view, topic, added));
+        fetches.addAll(added);
+    }
+
+    private void add(ClusterMetadata view, FetchTopic topic, List<PartitionFetch> added) {
         String name = nameOf(view, topic);
         var topicResponse =
                 new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
@@ -145,7 +160,7 @@ final class Fetch {
                             name,
                             wanted,
                             isolation);
-            fetches.add(fetch);
+            added.add(fetch);
             topicResponse.partitions().add(fetch.result());
         }
     }
@@ -153,6 +168,9 @@ final class Fetch {
     /** Replies get shorter while half of the memory for them is in use. */
     private void round() {
         hasNews = false;
+        if (session != null) {
+            add(session.takeDue(topic -> nameOf(services.metadata().view(), topic), this::wake));
+        }
         long wanted =
                 Math.min(
                         data.maxBytes(),
@@ -240,7 +258,7 @@ final class Fetch {
                 TimeUnit.NANOSECONDS.toMillis(deadlineNanos - services.scheduler().nanoTime());
         if (hasEnough()
                 || millisLeft <= 0
-                || fetches.isEmpty()
+                || (fetches.isEmpty() && session == null)
                 || mustNotWait()
                 || fetches.stream().anyMatch(PartitionFetch::isFinished)) {
             answer();
@@ -268,7 +286,11 @@ final class Fetch {
     private void answer() {
         fetches.forEach(PartitionFetch::finish);
         fetches.forEach(PartitionFetch::readAhead);
-        reply.complete(new KafkaReply.Message(withLeaders(), this::releaseRecords));
+        nameLeaders();
+        if (session != null) {
+            session.finish(response);
+        }
+        reply.complete(new KafkaReply.Message(response, this::releaseRecords));
     }
 
     private boolean mustNotWait() {
@@ -291,14 +313,12 @@ final class Fetch {
         ClusterMetadata view = services.metadata().view();
         return fetches.stream()
                 .flatMap(fetch -> fetch.partitionIn(view).stream())
-                .anyMatch(
-                        partition -> {
-                            SegmentMetadata last = partition.lastSegment();
-                            return services.gate()
-                                    .isLate(
-                                            new SegmentId(partition.name(), last.number()),
-                                            last.epoch());
-                        });
+                .anyMatch(partition -> hasLostLease(services, partition));
+    }
+
+    static boolean hasLostLease(KafkaServices services, TopicMetadata partition) {
+        SegmentMetadata last = partition.lastSegment();
+        return services.gate().isLate(new SegmentId(partition.name(), last.number()), last.epoch());
     }
 
     private void watchLeaders() {
@@ -375,7 +395,7 @@ final class Fetch {
      * ignores them, but moves to a preferred replica at once, and keeps the records that came with
      * it.
      */
-    private FetchResponseData withLeaders() {
+    private void nameLeaders() {
         boolean isSarama = ClientLibrary.of(request) == ClientLibrary.SARAMA;
         var now = new Partitions(services);
         for (PartitionFetch fetch : fetches) {
@@ -394,7 +414,6 @@ final class Fetch {
                         .ifPresent(fetch.result()::setPreferredReadReplica);
             }
         }
-        return response;
     }
 
     private void nameLeader(PartitionFetch fetch, Partitions.Leader current) {
