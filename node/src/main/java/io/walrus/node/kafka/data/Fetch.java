@@ -285,12 +285,17 @@ final class Fetch {
 
     private void answer() {
         fetches.forEach(PartitionFetch::finish);
-        fetches.forEach(PartitionFetch::readAhead);
+        List<PartitionFetch> behind =
+                fetches.stream().filter(PartitionFetch::isCatchingUp).toList();
         nameLeaders();
         if (session != null) {
             session.finish(response);
         }
         reply.complete(new KafkaReply.Message(response, this::releaseRecords));
+        if (!behind.isEmpty()) {
+            // This runs after the reply's write, which the workers would otherwise delay.
+            request.eventLoop().execute(() -> behind.forEach(PartitionFetch::readAhead));
+        }
     }
 
     private boolean mustNotWait() {

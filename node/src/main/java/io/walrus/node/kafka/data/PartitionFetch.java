@@ -225,9 +225,14 @@ final class PartitionFetch {
         result.setRecords(records.build());
     }
 
-    /** Prepares the next fetch of a consumer for which more entries are waiting. */
+    /** Whether more entries are waiting than the reply has taken. Ask before {@link #release}. */
+    boolean isCatchingUp() {
+        return records.isFull() && records.bytes() > 0;
+    }
+
+    /** Prepares the next fetch of a consumer that is catching up. */
     void readAhead() {
-        if (range != null && records.isFull() && records.bytes() > 0) {
+        if (range != null) {
             reads.readAhead(range, records.nextOffset());
         }
     }
