@@ -213,7 +213,7 @@ final class FetchSession {
         }
     }
 
-    /** A request waits by itself only for the partitions that it began with. */
+    /** Wakes the current request, whose own waiter does not cover the idle partitions. */
     private void signal(Member member) {
         synchronized (this) {
             if (member.subscription == null) {
