@@ -63,6 +63,7 @@ class ScriptedDelegationsTest {
                             ErrorCode.CURSOR_BACK);
                     assertRefused(
                             script, new Command.Commit(TOPIC, NAME, 1, 501), ErrorCode.BAD_REQUEST);
+                    assertThat(TopicKind.countedIn(script.cluster.consensus.state())).isOne();
                     assertThat(checkpoint(script)).isLessThan(offset);
 
                     time.runFor(1_500);

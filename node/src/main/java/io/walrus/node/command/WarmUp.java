@@ -1,7 +1,6 @@
 package io.walrus.node.command;
 
 import io.vertx.core.Vertx;
-import io.walrus.node.LocalCluster;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
 import io.walrus.node.access.NewToken;
@@ -14,7 +13,6 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -24,10 +22,13 @@ import org.apache.commons.io.FileUtils;
  * Has the JVM compile the code of requests soon after a start; a node with little traffic would
  * stay slow for minutes.
  *
- * <p>It sends requests to a scratch node in this process, which has a Kafka port and a second
- * replica if the real node does. It shares only code with the real one: it has its own event loops,
- * directory and cluster, and loopback ports that need a random token. It ends when the compiler is
- * done, when clients keep the real node busy, or at a time limit. A failure only ends it.
+ * <p>It sends requests to a scratch node in this process, which shares only code with the real one:
+ * it has its own event loops, directory and cluster, and loopback ports that need a random token.
+ * It ends when the compiler is done, when clients keep the real node busy, or at a time limit. A
+ * failure only ends it.
+ *
+ * <p>The scratch node has a Kafka port if the real one does. It has no peers, because their Raft
+ * errors would appear in the log as if they were those of the real cluster.
  *
  * <p>The warm-up pauses while clients append more than 500 entries per second, and stops once they
  * have appended 5,000. It uses a few MiB in {@code warm-up.tmp}, which it syncs to the data disk,
@@ -57,7 +58,6 @@ final class WarmUp {
     private final Path dir;
     private final Duration timeMax;
     private final LongSupplier realEntries;
-    private final BooleanSupplier hasPeers;
     private final ClientTraffic clients;
     private final Supplier<Vertx> newVertx;
     private final Thread thread = new Thread(this::runQuietly, "walrus-warm-up");
@@ -68,13 +68,7 @@ final class WarmUp {
      * @param real the options of a node that has started, and so has locked its directory
      * @param realEntries how many entries that node has stored
      */
-    WarmUp(
-            NodeOptions real,
-            Duration timeMax,
-            LongSupplier realEntries,
-            BooleanSupplier hasPeers,
-            Supplier<Vertx> newVertx) {
-        this.hasPeers = hasPeers;
+    WarmUp(NodeOptions real, Duration timeMax, LongSupplier realEntries, Supplier<Vertx> newVertx) {
         this.real = real;
         this.dir = real.directory().resolve(DIRECTORY);
         this.timeMax = timeMax;
@@ -125,18 +119,10 @@ final class WarmUp {
         NewToken token = ScratchNodes.newToken();
         Vertx vertx = newVertx.get();
         try {
-            Consumer<NodeOptions.Draft> options = scratchOptions(token);
-            LocalCluster scratch =
-                    LocalCluster.create(
-                            vertx,
-                            Files.createDirectory(dir.resolve("cluster")),
-                            hasPeers.getAsBoolean() ? 2 : 1,
-                            0,
-                            options);
+            WalrusNode scratch = WalrusNode.create(vertx, scratchOptions(token)).start().await();
             try {
-                WalrusNode first = scratch.start().await().nodes().get(0);
                 return untilCompiled(
-                        new WarmUpRequests(first, token.token(), this::awaitTurn), roundsMax);
+                        new WarmUpRequests(scratch, token.token(), this::awaitTurn), roundsMax);
             } finally {
                 scratch.stop().await();
             }
@@ -165,11 +151,15 @@ final class WarmUp {
                 && Files.getFileStore(real.directory()).getUsableSpace() >= FREE_BYTES_MIN;
     }
 
-    private Consumer<NodeOptions.Draft> scratchOptions(NewToken token) throws IOException {
+    private NodeOptions scratchOptions(NewToken token) throws IOException {
         Consumer<NodeOptions.Draft> secured =
                 ScratchNodes.securedBy(token, Files.createDirectory(dir));
-        return secured.andThen(
+        return NodeOptions.DEFAULTS.with(
                 draft -> {
+                    secured.accept(draft);
+                    draft.dataDir = dir.toString();
+                    draft.clientPort = 0;
+                    draft.raftPort = 0;
                     draft.kafkaPort =
                             real.kafkaPort() == NodeOptions.NO_PORT ? NodeOptions.NO_PORT : 0;
                     draft.fsync = real.fsync();

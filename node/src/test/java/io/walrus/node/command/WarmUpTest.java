@@ -84,6 +84,6 @@ class WarmUpTest {
 
     private WarmUp warmUp(Duration timeMax, LongSupplier entries) {
         NodeOptions options = NodeOptions.DEFAULTS.with(draft -> draft.dataDir = dir.toString());
-        return new WarmUp(options, timeMax, entries, () -> true, Vertx::vertx);
+        return new WarmUp(options, timeMax, entries, Vertx::vertx);
     }
 }
