@@ -169,18 +169,14 @@ final class NodeRows {
                 true);
     }
 
+    private static Server secondNode(WireBench.Setting setting, Server first) throws IOException {
+        return Server.node(
+                setting, Map.of(), "--fsync", "none", "--node-id", "2", "--join", first.raft());
+    }
+
     private static double viaNode(WireBench.Setting setting, boolean atLeader) throws Exception {
         try (Server one = Server.node(setting, Map.of(), "--fsync", "none");
-                Server two =
-                        Server.node(
-                                setting,
-                                Map.of(),
-                                "--fsync",
-                                "none",
-                                "--node-id",
-                                "2",
-                                "--join",
-                                one.raft());
+                Server two = secondNode(setting, one);
                 Driver first = new Driver(one.port());
                 Driver second = new Driver(two.port())) {
             first.ask("REGISTER t");
@@ -382,16 +378,7 @@ final class NodeRows {
     private static double overThreeNodes(WireBench.Setting setting, int topicsEach)
             throws Exception {
         try (Server one = Server.node(setting, Map.of(), "--fsync", "none");
-                Server two =
-                        Server.node(
-                                setting,
-                                Map.of(),
-                                "--fsync",
-                                "none",
-                                "--node-id",
-                                "2",
-                                "--join",
-                                one.raft());
+                Server two = secondNode(setting, one);
                 Server three =
                         Server.node(
                                 setting,

@@ -52,6 +52,7 @@ record Outages(ClusterMetadata view, Set<Integer> live, boolean hasMetadataLeade
                                     case USER -> "";
                                     case GROUP_STATE, KAFKA_OFFSETS -> " of the group's state";
                                     case TRANSACTIONS -> " of the state of transactions";
+                                    case CURSORS -> " of the commits of named cursors";
                                 });
         if (segment.isMissing(view)) {
             return name + " is missing";

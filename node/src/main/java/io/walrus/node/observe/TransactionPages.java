@@ -208,7 +208,7 @@ public final class TransactionPages {
                                     ? new Part("records", topic, null)
                                     : new Part("cursor", topic, cursor.name()));
             case GROUP_STATE -> GroupTopic.of(topic.name()).flatMap(this::partOf);
-            case KAFKA_OFFSETS, TRANSACTIONS ->
+            case KAFKA_OFFSETS, TRANSACTIONS, CURSORS ->
                     Optional.of(new Part(topic.kind().label(), null, null));
         };
     }
