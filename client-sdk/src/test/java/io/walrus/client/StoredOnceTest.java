@@ -400,6 +400,8 @@ class StoredOnceTest {
                                 }));
         Future<Void> put = created.get().put("t", Buffer.buffer("a"));
         Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> refusals.get() == 2);
+        // This reply follows the refusal, so the append is no longer in flight.
+        await(created.get().send(new Command.State("t")));
         await(vertx.undeploy(id));
         assertThat(failureOf(put).kind()).isEqualTo(Kind.CLOSED);
     }
