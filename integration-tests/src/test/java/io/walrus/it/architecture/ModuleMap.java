@@ -98,7 +98,7 @@ final class ModuleMap {
             node.group              : client metadata node.append node.coordinator node.participant node.read node.segment node.storage node.task protocol
             node.plane              : client metadata node.append node.commit node.group node.read node.segment node.storage node.task node.topic protocol
             node.routing            : client metadata metadata.lease node.append node.commit node.group node.peer node.plane node.read node.segment node.storage node.task node.topic node.wait protocol
-            node.transaction        : metadata node.coordinator node.participant node.plane node.routing node.segment node.storage node.task node.topic protocol
+            node.transaction        : client metadata node.coordinator node.participant node.plane node.routing node.segment node.storage node.task node.topic protocol
             node.maintenance        : metadata node.append node.compaction node.coordinator node.cursor node.group node.participant node.peer node.plane node.replica node.retention node.routing node.segment node.storage node.task node.wait
             node.verb               : client metadata metadata.lease node.append node.backup node.commit node.cursor node.group node.maintenance node.participant node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.transaction node.upgrade node.wait protocol
             node.wiring.data        : metadata metadata.lease node.append node.backup node.commit node.compaction node.coordinator node.cursor node.group node.maintenance node.participant node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.transaction node.verb node.wait protocol
@@ -115,7 +115,7 @@ final class ModuleMap {
             node.kafka.admin        : client metadata metadata.raft node.kafka.api node.kafka.group node.plane node.protocol node.retention node.segment node.spi node.storage node.task node.topic node.upgrade node.wiring.data protocol
             node.security           : node node.access node.observe node.tls text
             node.kafka              : metadata metadata.lease node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.kafka.transaction node.observe node.protocol node.spi node.storage node.task node.wiring.data text
-            node.command            : cli metadata metadata.codec metadata.raft node node.access node.demo node.directory node.doctor node.logging node.observe node.options node.storage node.task protocol text wal wal.tool
+            node.command            : cli metadata metadata.codec metadata.raft node node.access node.demo node.directory node.doctor node.logging node.observe node.options node.spi node.storage node.task protocol text wal wal.tool
             node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.compaction node.console node.directory node.group node.maintenance node.membership node.observe node.options node.peer node.plane node.protocol node.replica node.retention node.routing node.security node.segment node.spi node.storage node.task node.transaction node.upgrade node.verb node.wiring.data protocol text wal
             node.LocalCluster       : node.wiring
             node.NodeMeters         : node.observe node.wiring
