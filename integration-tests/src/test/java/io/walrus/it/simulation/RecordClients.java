@@ -321,8 +321,12 @@ final class RecordClients {
     }
 
     /** Without a sync for each append, a power cut may take acknowledged records. */
+    boolean mayLoseWrites() {
+        return clients.cluster.setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS;
+    }
+
     void expect(boolean isKept, Supplier<String> otherwise) {
-        if (!isKept && clients.cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS) {
+        if (!isKept && !mayLoseWrites()) {
             time.fail(topic + ": " + otherwise.get());
         }
     }
