@@ -55,9 +55,6 @@ public final class StreamFile {
     /** How far {@link #fillAhead} may go. */
     private volatile int aheadBytes;
 
-    private volatile int aheadStepBytes = SMALL_FILL_BYTES;
-    private long aheadAtMillis;
-
     private long filledAtMillis;
 
     private long endOffset;
@@ -153,15 +150,10 @@ public final class StreamFile {
     }
 
     /** Returns true if the writer must have another thread call {@link #fillAhead}. */
-    public boolean startsFillingAhead(Clock clock) {
+    public boolean startsFillingAhead() {
         boolean starts =
                 aheadBytes - usedBytes < AHEAD_BYTES && aheadBytes < sizeBytes && hasLargeBuffer();
         if (starts) {
-            long nowMillis = clock.millis();
-            boolean isFast =
-                    nowMillis - aheadAtMillis < SLOW_MILLIS * AHEAD_BYTES / LARGE_FILL_BYTES;
-            aheadStepBytes = isFast ? LARGE_FILL_BYTES : SMALL_FILL_BYTES;
-            aheadAtMillis = nowMillis;
             aheadBytes = (int) Math.min(sizeBytes, usedBytes + 2L * AHEAD_BYTES);
         }
         return starts;
@@ -172,8 +164,8 @@ public final class StreamFile {
     }
 
     /**
-     * Fills one step, so that no append has to. The first write to a page can take longer than a
-     * whole append.
+     * Fills one small step, so that no append has to. The first write to a page can take longer
+     * than a whole append.
      *
      * @return false if there is nothing left to fill
      */
@@ -181,7 +173,7 @@ public final class StreamFile {
         synchronized (filling) {
             boolean isDue = filledBytes < aheadBytes;
             if (isDue) {
-                fillTo(nextMultipleOf(aheadStepBytes));
+                fillTo(nextMultipleOf(SMALL_FILL_BYTES));
             }
             return isDue;
         }

@@ -87,9 +87,7 @@ public final class FutureCompleter {
             } catch (RuntimeException | Error unexpected) {
                 health.fail(unexpected);
             }
-            if (at.isCounted) {
-                at.stream.futureCompleted();
-            }
+            at.stream.futureCompleted();
             at = following;
         }
     }

@@ -55,9 +55,6 @@ public final class PendingCommit {
     /** The future's callbacks return at once, so that any engine thread may run them. */
     boolean isQuick;
 
-    /** Whether the stream counts this future, which a later immediate append must not overtake. */
-    boolean isCounted;
-
     private final Thread waiter;
     private final CompletableFuture<Long> future;
     private volatile boolean settled;

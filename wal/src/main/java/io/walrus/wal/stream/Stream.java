@@ -122,11 +122,8 @@ public final class Stream implements FileIo.Ends {
             }
             PendingCommit pending = PendingCommit.async(this, new CompletableFuture<>());
             pending.isQuick = isQuick;
-            pending.isCounted = !engine.acks().isJournaled();
             submit(pending, file, body);
-            if (pending.isCounted) {
-                openFutures.incrementAndGet();
-            }
+            openFutures.incrementAndGet();
             waits = true;
             return pending.future();
         } catch (RuntimeException | Error thrown) {
@@ -179,7 +176,6 @@ public final class Stream implements FileIo.Ends {
         }
         PendingCommit pending = PendingCommit.async(this, new CompletableFuture<>());
         pending.result = first;
-        pending.isCounted = true;
         pending.settle(null);
         openFutures.incrementAndGet();
         engine.completer().complete(pending);
@@ -326,7 +322,7 @@ public final class Stream implements FileIo.Ends {
         date(body, millis);
         file.appended(nextOffset, body.count(), position + FrameFormat.padded(frameBytes));
         nextOffset += body.count();
-        if (file.startsFillingAhead(engine.clock().wall())) {
+        if (file.startsFillingAhead()) {
             chain.fillAhead(file);
         }
         if (file.usedBytes() > file.sizeBytes() / 2) {
