@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -151,8 +152,8 @@ public final class KafkaBench {
                 Brokers brokers = new Brokers(system, nodes, isDurable, options);
                 clusters.add(brokers);
                 brokers.start(usesClassArchive());
-                warmUp(brokers, workloads);
-            }
+                }
+            warmUp(clusters, workloads);
             for (int gib : options.warmGib) {
                 measureRounds(clusters, workloads, gib);
             }
@@ -191,13 +192,24 @@ public final class KafkaBench {
                 .toList();
     }
 
-    private void warmUp(Brokers brokers, List<Workload> workloads) throws Exception {
-        progress.println("warming up " + brokers.kind.label());
-        long start = System.nanoTime();
+    /**
+     * Gives each system the same time, in turns. The clients warm up too, so a system that had all
+     * of its time first would get fewer requests than the others.
+     */
+    private void warmUp(List<Brokers> clusters, List<Workload> workloads) throws Exception {
+        progress.println("warming up");
+        double[] seconds = new double[clusters.size()];
         for (int run = 0;
-                run < workloads.size() || secondsSince(start) < options.warmupSeconds;
+                run < workloads.size()
+                        || Arrays.stream(seconds).anyMatch(used -> used < options.warmupSeconds);
                 run++) {
-            runWorkload(brokers, workloads.get(run % workloads.size()), false);
+            for (int i = 0; i < clusters.size(); i++) {
+                if (run < workloads.size() || seconds[i] < options.warmupSeconds) {
+                    long start = System.nanoTime();
+                    runWorkload(clusters.get(i), workloads.get(run % workloads.size()), false);
+                    seconds[i] += secondsSince(start);
+                }
+            }
         }
     }
 
