@@ -191,6 +191,7 @@ class NodeCommand implements Callable<Integer> {
                         options,
                         warmUpMax,
                         () -> node.logStats().entriesAppended(),
+                        () -> node.view().nodes().size() > 1,
                         () -> ProcessVertx.create(pollMax));
         Runtime.getRuntime()
                 .addShutdownHook(

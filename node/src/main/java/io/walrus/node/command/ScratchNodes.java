@@ -7,8 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Keeps other processes away from the loopback ports of nodes that only exercise the code. */
+/** Hides the nodes that only exercise the code from other processes and from the log. */
 final class ScratchNodes {
 
     private ScratchNodes() {}
@@ -26,5 +30,19 @@ final class ScratchNodes {
             draft.clusterSecret = token.token();
             draft.tokensFile = tokens.toString();
         };
+    }
+
+    /** Matches the log messages that name the directory or the Raft address of one of the nodes. */
+    static Predicate<String> mentions(List<NodeOptions> nodes) {
+        return Pattern.compile(
+                        nodes.stream()
+                                .flatMap(
+                                        node ->
+                                                Stream.of(
+                                                        node.directory().toString(),
+                                                        "127.0.0.1:" + node.raftPort()))
+                                .map(name -> Pattern.quote(name) + "\\b")
+                                .collect(Collectors.joining("|")))
+                .asPredicate();
     }
 }

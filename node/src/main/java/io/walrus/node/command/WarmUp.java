@@ -1,9 +1,11 @@
 package io.walrus.node.command;
 
 import io.vertx.core.Vertx;
+import io.walrus.node.LocalCluster;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
 import io.walrus.node.access.NewToken;
+import io.walrus.node.logging.LoggingBackend;
 import java.io.IOException;
 import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -22,17 +25,15 @@ import org.apache.commons.io.FileUtils;
  * Has the JVM compile the code of requests soon after a start; a node with little traffic would
  * stay slow for minutes.
  *
- * <p>It sends requests to a scratch node in this process, which shares only code with the real one:
- * it has its own event loops, directory and cluster, and loopback ports that need a random token.
- * It ends when the compiler is done, when clients keep the real node busy, or at a time limit. A
- * failure only ends it.
- *
- * <p>The scratch node has a Kafka port if the real one does. It has no peers, because their Raft
- * errors would appear in the log as if they were those of the real cluster.
+ * <p>It sends requests to a scratch node in this process, which has a Kafka port and a second
+ * replica if the real node does. It shares only code with the real one: it has its own event loops,
+ * directory and cluster, and loopback ports that need a random token. It ends when the compiler is
+ * done, when clients keep the real node busy, or at a time limit. A failure only ends it.
  *
  * <p>The warm-up pauses while clients append more than 500 entries per second, and stops once they
  * have appended 5,000. It uses a few MiB in {@code warm-up.tmp}, which it syncs to the data disk,
- * and is skipped with less than 200 MiB of heap or 1 GiB of free disk space.
+ * and is skipped with less than 200 MiB of heap or 1 GiB of free disk space. The second replica
+ * needs twice that heap.
  */
 final class WarmUp {
     static final String DIRECTORY = "warm-up.tmp";
@@ -58,6 +59,7 @@ final class WarmUp {
     private final Path dir;
     private final Duration timeMax;
     private final LongSupplier realEntries;
+    private final BooleanSupplier hasPeers;
     private final ClientTraffic clients;
     private final Supplier<Vertx> newVertx;
     private final Thread thread = new Thread(this::runQuietly, "walrus-warm-up");
@@ -68,7 +70,13 @@ final class WarmUp {
      * @param real the options of a node that has started, and so has locked its directory
      * @param realEntries how many entries that node has stored
      */
-    WarmUp(NodeOptions real, Duration timeMax, LongSupplier realEntries, Supplier<Vertx> newVertx) {
+    WarmUp(
+            NodeOptions real,
+            Duration timeMax,
+            LongSupplier realEntries,
+            BooleanSupplier hasPeers,
+            Supplier<Vertx> newVertx) {
+        this.hasPeers = hasPeers;
         this.real = real;
         this.dir = real.directory().resolve(DIRECTORY);
         this.timeMax = timeMax;
@@ -119,15 +127,28 @@ final class WarmUp {
         NewToken token = ScratchNodes.newToken();
         Vertx vertx = newVertx.get();
         try {
-            WalrusNode scratch = WalrusNode.create(vertx, scratchOptions(token)).start().await();
+            Consumer<NodeOptions.Draft> options = scratchOptions(token);
+            LocalCluster scratch =
+                    LocalCluster.create(
+                            vertx,
+                            Files.createDirectory(dir.resolve("cluster")),
+                            hasPeers.getAsBoolean() && hasHeapFor(2) ? 2 : 1,
+                            0,
+                            options);
+            // An operator would take their Raft warnings for those of the real cluster.
+            LoggingBackend.muteRaft(
+                    ScratchNodes.mentions(
+                            scratch.nodes().stream().map(WalrusNode::options).toList()));
             try {
+                WalrusNode first = scratch.start().await().nodes().get(0);
                 return untilCompiled(
-                        new WarmUpRequests(scratch, token.token(), this::awaitTurn), roundsMax);
+                        new WarmUpRequests(first, token.token(), this::awaitTurn), roundsMax);
             } finally {
                 scratch.stop().await();
             }
         } finally {
             vertx.close().await();
+            LoggingBackend.muteRaft(message -> false);
             deleteDirectory();
         }
     }
@@ -146,20 +167,20 @@ final class WarmUp {
         return stopped.getCount() == 0;
     }
 
+    private static boolean hasHeapFor(int scratchNodes) {
+        return Runtime.getRuntime().maxMemory() >= scratchNodes * HEAP_BYTES_MIN;
+    }
+
     private boolean hasRoom() throws IOException {
-        return Runtime.getRuntime().maxMemory() >= HEAP_BYTES_MIN
+        return hasHeapFor(1)
                 && Files.getFileStore(real.directory()).getUsableSpace() >= FREE_BYTES_MIN;
     }
 
-    private NodeOptions scratchOptions(NewToken token) throws IOException {
+    private Consumer<NodeOptions.Draft> scratchOptions(NewToken token) throws IOException {
         Consumer<NodeOptions.Draft> secured =
                 ScratchNodes.securedBy(token, Files.createDirectory(dir));
-        return NodeOptions.DEFAULTS.with(
+        return secured.andThen(
                 draft -> {
-                    secured.accept(draft);
-                    draft.dataDir = dir.toString();
-                    draft.clientPort = 0;
-                    draft.raftPort = 0;
                     draft.kafkaPort =
                             real.kafkaPort() == NodeOptions.NO_PORT ? NodeOptions.NO_PORT : 0;
                     draft.fsync = real.fsync();

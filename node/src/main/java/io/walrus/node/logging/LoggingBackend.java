@@ -2,6 +2,7 @@ package io.walrus.node.logging;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.Predicate;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -30,6 +31,13 @@ public final class LoggingBackend {
                             + " org.slf4j:slf4j-jdk-platform-logging to the class path.");
         }
         NodeLogging.toFile(logFile);
+    }
+
+    /** Drops the matching messages of the Raft library. Each call replaces the previous one. */
+    public static void muteRaft(Predicate<String> messages) {
+        if (isLogback()) {
+            NodeLogging.muteRaft(messages);
+        }
     }
 
     private static boolean isLogback() {

@@ -10,11 +10,14 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
 import io.walrus.node.task.OutOfMemory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Predicate;
 import org.slf4j.LoggerFactory;
 
 /** Sends the log of the process to a file, or its warnings to standard error. */
@@ -29,7 +32,16 @@ public final class NodeLogging {
     private static final List<String> WARN_OF_LATE_CONNECTIONS =
             List.of("io.netty.bootstrap.ServerBootstrap", "io.netty.channel.AbstractChannel");
 
+    private static final String RAFT_LIBRARY = "com.alipay";
+
+    /** Matches the messages of the Raft library that are not logged. */
+    private static volatile Predicate<String> isMuted = message -> false;
+
     private NodeLogging() {}
+
+    static void muteRaft(Predicate<String> messages) {
+        isMuted = messages;
+    }
 
     /** Warnings only: for commands, and for a node without a log file. */
     public static void toStandardError() {
@@ -83,7 +95,7 @@ public final class NodeLogging {
             Level raft) {
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.setLevel(ours);
-        context.getLogger("com.alipay").setLevel(raft);
+        context.getLogger(RAFT_LIBRARY).setLevel(raft);
         WARN_OF_LATE_CONNECTIONS.forEach(name -> context.getLogger(name).setLevel(Level.ERROR));
         var encoder = new PatternLayoutEncoder();
         encoder.setContext(context);
@@ -91,7 +103,18 @@ public final class NodeLogging {
         encoder.start();
         appender.setContext(context);
         appender.setEncoder(encoder);
+        appender.addFilter(new MutedMessages());
         appender.start();
         root.addAppender(appender);
+    }
+
+    private static final class MutedMessages extends Filter<ILoggingEvent> {
+        @Override
+        public FilterReply decide(ILoggingEvent event) {
+            return event.getLoggerName().startsWith(RAFT_LIBRARY)
+                            && isMuted.test(String.valueOf(event.getFormattedMessage()))
+                    ? FilterReply.DENY
+                    : FilterReply.NEUTRAL;
+        }
     }
 }

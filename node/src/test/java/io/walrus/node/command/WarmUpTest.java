@@ -3,11 +3,15 @@ package io.walrus.node.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.util.ContextInitializer;
+import ch.qos.logback.core.joran.spi.JoranException;
 import io.vertx.core.Vertx;
 import io.walrus.node.LocalCluster;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
 import io.walrus.node.access.NewToken;
+import io.walrus.node.logging.LoggingBackend;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +23,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** The warm-up works on a scratch node and leaves nothing behind. */
 class WarmUpTest {
@@ -72,6 +77,36 @@ class WarmUpTest {
     }
 
     @Test
+    void scratchNodesLeaveNoRaftWarningsInTheLog() throws IOException, JoranException {
+        assumeTrue(
+                Files.getFileStore(dir).getUsableSpace() > 2L << 30,
+                "the disk is too full for a warm-up");
+        Path log = dir.resolve("node.log");
+        var looks = new AtomicLong();
+        LongSupplier entries =
+                () -> {
+                    LoggerFactory.getLogger("com.alipay.sofa.jraft")
+                            .warn("real warning {} about 127.0.0.1:6001", looks.incrementAndGet());
+                    return looks.get() < 8 ? 0 : WarmUp.BUSY_ENTRIES;
+                };
+
+        LoggingBackend.toFile(log);
+        try {
+            assertThat(warmUp(Duration.ofHours(1), entries).run()).isOne();
+        } finally {
+            var logging = (LoggerContext) LoggerFactory.getILoggerFactory();
+            logging.reset();
+            new ContextInitializer(logging).autoConfig();
+        }
+
+        assertThat(Files.readAllLines(log))
+                .noneMatch(
+                        line -> line.contains(WarmUp.DIRECTORY) || line.contains("term_unmatched"))
+                .filteredOn(line -> line.contains("real warning"))
+                .hasSize(looks.intValue());
+    }
+
+    @Test
     void filesOfAKilledWarmUpAreRemovedEvenIfItIsOff() throws IOException {
         Files.createFile(Files.createDirectory(dir.resolve(WarmUp.DIRECTORY)).resolve("left"));
         Path log = Files.createDirectory(dir.resolve("log"));
@@ -84,6 +119,6 @@ class WarmUpTest {
 
     private WarmUp warmUp(Duration timeMax, LongSupplier entries) {
         NodeOptions options = NodeOptions.DEFAULTS.with(draft -> draft.dataDir = dir.toString());
-        return new WarmUp(options, timeMax, entries, Vertx::vertx);
+        return new WarmUp(options, timeMax, entries, () -> true, Vertx::vertx);
     }
 }
