@@ -166,7 +166,7 @@ final class CommittedReaders {
     /** Every reader must get the partition's last value, and so must a new one on each node. */
     void finish(String last) {
         // After a loss of writes, a reader's position may be beyond the end.
-        if (clients.cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS) {
+        if (!clients.cluster.setup.mayLoseWrites()) {
             readers.forEach(reader -> readTo(last, reader, clients.cluster.anyMachine()));
             checker.awaitEnd("the group of " + partition, this::isGroupDone);
         }

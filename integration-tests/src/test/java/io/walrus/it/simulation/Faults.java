@@ -115,9 +115,7 @@ final class Faults {
 
     /** Stops a node, which starts again later. */
     private void stop(Machine machine) {
-        boolean mayLosePower =
-                cluster.setup.syncsEachAppend()
-                        || cluster.setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS;
+        boolean mayLosePower = cluster.setup.syncsEachAppend() || cluster.setup.mayLoseWrites();
         if (mayLosePower && time.chance(0.6)) {
             time.note("FAULT: power cut on node " + machine.id);
             machine.cutPower();

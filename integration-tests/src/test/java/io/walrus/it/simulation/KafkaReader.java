@@ -265,7 +265,10 @@ final class KafkaReader {
     /** Reads to the end, checks the last commit, and commits once more. */
     void finish() {
         isAtEnd = false;
-        long reportedEnd = partition.records.mayLoseWrites() ? 0 : partition.reportedEnd();
+        long reportedEnd =
+                partition.records.clients.cluster.setup.mayLoseWrites()
+                        ? 0
+                        : partition.reportedEnd();
         insist("reach the end", () -> poll().map(polled -> isAtEnd && position >= reportedEnd));
         insist("read its committed offset", commits::verify);
         insist("commit", () -> commits.commit(position));

@@ -320,13 +320,8 @@ final class RecordClients {
         return clients.cluster.consensus.state().topic(topic).orElseThrow();
     }
 
-    /** Without a sync for each append, a power cut may take acknowledged records. */
-    boolean mayLoseWrites() {
-        return clients.cluster.setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS;
-    }
-
     void expect(boolean isKept, Supplier<String> otherwise) {
-        if (!isKept && !mayLoseWrites()) {
+        if (!isKept && !clients.cluster.setup.mayLoseWrites()) {
             time.fail(topic + ": " + otherwise.get());
         }
     }

@@ -102,6 +102,11 @@ record Setup(
                 Rewriting.AS_IN_PRODUCTION);
     }
 
+    /** Without a sync for each append, a power cut may take acknowledged entries. */
+    boolean mayLoseWrites() {
+        return risk == Risk.UNSYNCED_POWER_CUTS;
+    }
+
     static Setup choose(Timeline time) {
         FsyncPolicy fsync =
                 time.chance(0.65)

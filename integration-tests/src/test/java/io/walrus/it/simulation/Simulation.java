@@ -48,7 +48,7 @@ final class Simulation {
         this.cluster = new Cluster(time, Setup.choose(time));
         this.clients = new Clients(cluster);
         this.backups =
-                hasBackups && cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
+                hasBackups && !cluster.setup.mayLoseWrites()
                         ? Optional.of(new Backups(clients))
                         : Optional.empty();
     }
@@ -122,13 +122,11 @@ final class Simulation {
         }
         // An unsynced power cut may take the records whose delivery is checked.
         Optional<Jobs> jobs =
-                hasDelays && cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
+                hasDelays && !cluster.setup.mayLoseWrites()
                         ? Optional.of(new Jobs(clients, "reminders", Setup.REPLICAS))
                         : Optional.empty();
         Optional<SparseTopic> sparse =
-                hasHoles
-                                && backups.isEmpty()
-                                && cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
+                hasHoles && backups.isEmpty() && !cluster.setup.mayLoseWrites()
                         ? Optional.of(new SparseTopic(clients))
                         : Optional.empty();
         Optional<CompactedTopic> compacted =
@@ -172,8 +170,7 @@ final class Simulation {
      * stop anything.
      */
     private boolean isPromised(Violation violation) {
-        return cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS
-                || violation.defect() == Defect.NOT_RECOVERED;
+        return !cluster.setup.mayLoseWrites() || violation.defect() == Defect.NOT_RECOVERED;
     }
 
     private TopicClients topic(String name) {

@@ -132,9 +132,7 @@ final class TopicClients {
     Future<?> follow(Machine through) {
         Clients.Session session = clients.connect(through);
         Place from = tails.getOrDefault(through.id, new Place(1, 0));
-        boolean hasEntry =
-                from.compareTo(lastAcked) <= 0
-                        && clients.cluster.setup.risk() != Setup.Risk.UNSYNCED_POWER_CUTS;
+        boolean hasEntry = from.compareTo(lastAcked) <= 0 && !clients.cluster.setup.mayLoseWrites();
         Command.OnTopic request =
                 time.chance(0.3)
                         ? new Command.Wait(

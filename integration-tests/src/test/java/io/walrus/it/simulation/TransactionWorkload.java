@@ -56,9 +56,7 @@ final class TransactionWorkload {
     TransactionWorkload(Clients clients, Optional<KafkaPorts> kafka) {
         this.clients = clients;
         this.time = clients.time;
-        this.checker =
-                new TransactionChecker(
-                        time, clients.cluster.setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS);
+        this.checker = new TransactionChecker(time, clients.cluster.setup.mayLoseWrites());
         createTopics();
         for (int index = 0; index < 2; index++) {
             results.add(new CommittedReaders(clients, checker, RESULTS, index));
@@ -187,7 +185,7 @@ final class TransactionWorkload {
                     last.orElseThrow(
                             () -> new AssertionError(readers.partition + " accepts no append")));
         }
-        if (clients.cluster.setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS) {
+        if (clients.cluster.setup.mayLoseWrites()) {
             // A power cut may have taken the group's whole state.
             createGroup();
         }
