@@ -1,5 +1,6 @@
 package io.walrus.bench.machine;
 
+import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
@@ -7,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /** The machine under the numbers. */
 public final class Machine {
@@ -31,14 +34,21 @@ public final class Machine {
                 LocalDate.now());
     }
 
-    /** Says so if something else runs. */
+    /** Warns if something else runs now. The load average would still include the last suite. */
     public static void warnIfBusy(PrintStream progress) {
-        double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
-        if (load > BUSY_LOAD) {
+        var system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+        // Each call reports the load since the previous one.
+        system.getCpuLoad();
+        system.getProcessCpuLoad();
+        LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
+        double cores =
+                (system.getCpuLoad() - system.getProcessCpuLoad())
+                        * system.getAvailableProcessors();
+        if (cores > BUSY_LOAD) {
             progress.printf(
                     Locale.ROOT,
-                    "the machine is not quiet: load %.1f; these numbers are no measurement%n",
-                    load);
+                    "other processes are using %.1f cores, so the results are unreliable%n",
+                    cores);
         }
     }
 

@@ -1,10 +1,7 @@
 package io.walrus.bench.topics;
 
 import io.nats.client.Connection;
-import io.nats.client.ErrorListener;
 import io.nats.client.Message;
-import io.nats.client.Nats;
-import io.nats.client.Options;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.bench.wire.NatsCluster;
@@ -141,12 +138,7 @@ final class NatsTopics implements TopicCluster {
 
     @Override
     public StreamClient connect(int node) throws IOException, InterruptedException {
-        return new StreamClient(
-                Nats.connect(
-                        Options.builder()
-                                .server(servers.address(node))
-                                .errorListener(new ErrorListener() {})
-                                .build()));
+        return new StreamClient(NatsCluster.connect(servers.address(node)));
     }
 
     @Override

@@ -1,9 +1,11 @@
 package io.walrus.bench.wire;
 
 import io.nats.client.Connection;
+import io.nats.client.ErrorListener;
 import io.nats.client.JetStream;
 import io.nats.client.JetStreamOptions;
 import io.nats.client.Nats;
+import io.nats.client.Options;
 import io.nats.client.api.StorageType;
 import io.nats.client.api.StreamConfiguration;
 import java.io.Closeable;
@@ -142,7 +144,7 @@ public final class NatsCluster implements Closeable {
 
     /** Creates the stream, and returns the index of its leader. */
     private int create(StreamConfiguration stream) throws Exception {
-        Connection any = Nats.connect(addresses);
+        Connection any = connect(addresses);
         try {
             String leader =
                     any.jetStreamManagement().addStream(stream).getClusterInfo().getLeader();
@@ -165,7 +167,7 @@ public final class NatsCluster implements Closeable {
                         .replicas(3)
                         .storageType(StorageType.File)
                         .build();
-        Connection connection = Nats.connect(address(whenStarted(() -> create(stream))));
+        Connection connection = connect(address(whenStarted(() -> create(stream))));
         JetStream jetStream = connection.jetStream();
         return new Peers.Publisher() {
             @Override
@@ -193,5 +195,11 @@ public final class NatsCluster implements Closeable {
     @Override
     public void close() throws IOException {
         Peers.end(processes, dir);
+    }
+
+    /** The default listener would print every failed attempt while a server starts or stops. */
+    public static Connection connect(String addresses) throws IOException, InterruptedException {
+        return Nats.connect(
+                Options.builder().server(addresses).errorListener(new ErrorListener() {}).build());
     }
 }
