@@ -72,7 +72,8 @@ public final class RealDisk implements Disk {
             throw new FileAlreadyExistsException(dir.toString(), null, "not a directory");
         }
         for (Path made : missing) {
-            Files.createDirectory(made);
+            // Unlike createDirectory, this succeeds if another process has just created it.
+            Files.createDirectories(made);
             syncDirectory(made.getParent());
         }
     }
