@@ -4,18 +4,15 @@ import io.vertx.core.Vertx;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.LocalCluster;
-import io.walrus.node.NodeOptions;
 import io.walrus.node.access.NewToken;
 import io.walrus.node.logging.LoggingBackend;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.regex.Pattern;
@@ -67,14 +64,8 @@ final class NodeArchiveTraining {
 
     private static void exercise(Vertx vertx, Path dir) throws IOException {
         NewToken token = ScratchNodes.newToken();
-        Consumer<NodeOptions.Draft> secured = ScratchNodes.securedBy(token, dir);
         LocalCluster cluster =
-                LocalCluster.create(
-                        vertx,
-                        Files.createDirectory(dir.resolve("cluster")),
-                        NODES,
-                        0,
-                        secured.andThen(draft -> draft.kafkaPort = 0));
+                ScratchNodes.cluster(vertx, dir, NODES, token, draft -> draft.kafkaPort = 0);
         try {
             cluster.start().await();
             new WarmUpRequests(cluster.nodes().get(0), token.token(), () -> true).round(2);

@@ -1,5 +1,7 @@
 package io.walrus.node.command;
 
+import io.vertx.core.Vertx;
+import io.walrus.node.LocalCluster;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.access.NewToken;
 import java.io.IOException;
@@ -22,14 +24,22 @@ final class ScratchNodes {
         return NewToken.of("warm-up", List.of("*"), List.of("*"), List.of("*"));
     }
 
-    /** Writes a tokens file into the directory, and returns the options that require the token. */
-    static Consumer<NodeOptions.Draft> securedBy(NewToken token, Path dir) throws IOException {
+    /** Creates a cluster that requires the token, in an existing directory, without starting it. */
+    static LocalCluster cluster(
+            Vertx vertx, Path dir, int size, NewToken token, Consumer<NodeOptions.Draft> change)
+            throws IOException {
         Path tokens = dir.resolve("tokens.json");
         Files.writeString(tokens, "{\"tokens\": [" + token.entry() + "]}");
-        return draft -> {
-            draft.clusterSecret = token.token();
-            draft.tokensFile = tokens.toString();
-        };
+        return LocalCluster.create(
+                vertx,
+                dir.resolve("cluster"),
+                size,
+                0,
+                draft -> {
+                    draft.clusterSecret = token.token();
+                    draft.tokensFile = tokens.toString();
+                    change.accept(draft);
+                });
     }
 
     /** Matches the log messages that name the directory or the Raft address of one of the nodes. */

@@ -16,7 +16,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.commons.io.FileUtils;
@@ -127,14 +126,10 @@ final class WarmUp {
         NewToken token = ScratchNodes.newToken();
         Vertx vertx = newVertx.get();
         try {
-            Consumer<NodeOptions.Draft> options = scratchOptions(token);
+            int size = hasPeers.getAsBoolean() && hasHeapFor(2) ? 2 : 1;
             LocalCluster scratch =
-                    LocalCluster.create(
-                            vertx,
-                            Files.createDirectory(dir.resolve("cluster")),
-                            hasPeers.getAsBoolean() && hasHeapFor(2) ? 2 : 1,
-                            0,
-                            options);
+                    ScratchNodes.cluster(
+                            vertx, Files.createDirectory(dir), size, token, this::matchRealNode);
             // An operator would take their Raft warnings for those of the real cluster.
             LoggingBackend.muteRaft(
                     ScratchNodes.mentions(
@@ -176,17 +171,11 @@ final class WarmUp {
                 && Files.getFileStore(real.directory()).getUsableSpace() >= FREE_BYTES_MIN;
     }
 
-    private Consumer<NodeOptions.Draft> scratchOptions(NewToken token) throws IOException {
-        Consumer<NodeOptions.Draft> secured =
-                ScratchNodes.securedBy(token, Files.createDirectory(dir));
-        return secured.andThen(
-                draft -> {
-                    draft.kafkaPort =
-                            real.kafkaPort() == NodeOptions.NO_PORT ? NodeOptions.NO_PORT : 0;
-                    draft.fsync = real.fsync();
-                    draft.storage = real.storage();
-                    draft.reads = real.reads();
-                });
+    private void matchRealNode(NodeOptions.Draft draft) {
+        draft.kafkaPort = real.kafkaPort() == NodeOptions.NO_PORT ? NodeOptions.NO_PORT : 0;
+        draft.fsync = real.fsync();
+        draft.storage = real.storage();
+        draft.reads = real.reads();
     }
 
     private int untilCompiled(WarmUpRequests requests, int roundsMax) throws IOException {

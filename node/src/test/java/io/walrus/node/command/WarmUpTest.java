@@ -51,12 +51,7 @@ class WarmUpTest {
         NewToken token = ScratchNodes.newToken();
         Vertx vertx = Vertx.vertx();
         LocalCluster cluster =
-                LocalCluster.create(
-                        vertx,
-                        Files.createDirectory(dir.resolve("cluster")),
-                        2,
-                        0,
-                        ScratchNodes.securedBy(token, dir).andThen(draft -> draft.kafkaPort = 0));
+                ScratchNodes.cluster(vertx, dir, 2, token, draft -> draft.kafkaPort = 0);
         try {
             List<WalrusNode> nodes = cluster.start().await().nodes();
             var onBoth = new ArrayList<Long>();
