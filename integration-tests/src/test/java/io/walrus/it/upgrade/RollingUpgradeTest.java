@@ -33,10 +33,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
@@ -204,6 +206,8 @@ class RollingUpgradeTest {
                 if (hasGroups) {
                     awaitClients.add(() -> awaitProgress(workers));
                 }
+                // The upgrade must find entries that the release has written.
+                TOPICS.forEach(this::awaitSealedEntries);
 
                 // Every node takes its turn as the leader once in each mix of versions. The other
                 // steps mix nothing or repeat a mix, so only the replaced node has to lead.
@@ -334,10 +338,11 @@ class RollingUpgradeTest {
     /** This comes last, because a cluster that has used replicas cannot be rolled back. */
     private void upgradeAndAddReplicas() throws IOException {
         String topic = TOPICS.get(0);
-        String fetch = "FETCH " + topic + " 1 0";
+        String segment = awaitSealedEntries(topic);
+        String fetch = "FETCH " + topic + " " + segment + " 0";
         String first = cluster.ask(1, fetch);
         assertThat(first).startsWith("OK 1 ");
-        int writer = state(1, topic).getJsonObject("segment_leaders").getInteger("1");
+        int writer = state(1, topic).getJsonObject("segment_leaders").getInteger(segment);
 
         upgrade(1);
         upgrade(2);
@@ -350,6 +355,20 @@ class RollingUpgradeTest {
         cluster.kill(writer);
 
         await().atMost(WAIT).until(() -> cluster.ask(writer % 3 + 1, fetch).equals(first));
+    }
+
+    /** Returns the first sealed segment with entries. A change of leader can seal an empty one. */
+    private String awaitSealedEntries(String topic) {
+        return await().atMost(WAIT)
+                .until(() -> firstWithEntries(state(1, topic)), Optional::isPresent)
+                .orElseThrow();
+    }
+
+    private static Optional<String> firstWithEntries(JsonObject state) {
+        JsonObject counts = state.getJsonObject("sealed_segments");
+        return counts.fieldNames().stream()
+                .filter(segment -> counts.getLong(segment) > 0)
+                .min(Comparator.comparingLong(Long::parseLong));
     }
 
     private void awaitOk(String request) {
