@@ -66,7 +66,7 @@ class FullDiskTest {
                                 Map.of(FULL, disk))) {
             String here = topicLedBy(cluster, FULL);
             String elsewhere = topicLedBy(cluster, WELL);
-            untilOk(cluster, FULL, "PUT " + here + " before");
+            String fetchHere = append(cluster, here, "before");
             putEntriesToCommit(cluster, elsewhere);
 
             disk.fill();
@@ -76,8 +76,7 @@ class FullDiskTest {
             int commits = commitUntil(cluster, elsewhere, "No space left for the Raft log");
             await().atMost(WAIT).until(() -> commit(cluster, elsewhere, commits + 1).equals("OK"));
             untilOk(cluster, WELL, "PUT " + elsewhere + " meanwhile");
-            await().atMost(WAIT)
-                    .until(() -> cluster.ask(FULL, "FETCH " + here + " 1 0").endsWith(" before"));
+            await().atMost(WAIT).until(() -> cluster.ask(FULL, fetchHere).endsWith(" before"));
             assertThat(cluster.isRunning(FULL)).isTrue();
 
             disk.empty();
@@ -100,10 +99,10 @@ class FullDiskTest {
         try (LoopDisk disk = LoopDisk.of("ext4", dir, DISK_MEGABYTES);
                 FaultyCluster cluster = FaultyCluster.start(3, dir, Map.of(), Map.of(FULL, disk))) {
             String here = topicLedBy(cluster, FULL);
-            untilOk(cluster, FULL, "PUT " + here + " before");
+            String fetchHere = append(cluster, here, "before");
             untilOk(cluster, FULL, "ROLL " + here);
             String open = topicLedBy(cluster, FULL, "open");
-            untilOk(cluster, FULL, "PUT " + open + " before");
+            String fetchOpen = append(cluster, open, "before");
 
             disk.freeze();
             try {
@@ -123,13 +122,13 @@ class FullDiskTest {
                                                 .equals(
                                                         metrics(cluster, FULL)
                                                                 .getString("write_fault")));
-                assertThat(cluster.ask(WELL, "FETCH " + here + " 1 0")).endsWith(" before");
+                assertThat(cluster.ask(WELL, fetchHere)).endsWith(" before");
             } finally {
                 disk.thaw();
             }
 
             untilOk(cluster, FULL, "PUT " + topicLedBy(cluster, FULL, "after") + " after");
-            assertThat(cluster.ask(FULL, "FETCH " + open + " 1 0")).endsWith(" before");
+            assertThat(cluster.ask(FULL, fetchOpen)).endsWith(" before");
             cluster.passed();
         }
     }
@@ -286,6 +285,16 @@ class FullDiskTest {
 
     private static int leaderOf(FaultyCluster cluster, String topic) throws IOException {
         return new JsonObject(cluster.ask(WELL, "STATE " + topic)).getInteger("leader_node");
+    }
+
+    /** Returns the request that fetches the entry. A retry may store it in a later segment. */
+    private static String append(FaultyCluster cluster, String topic, String value) {
+        String reply =
+                await().atMost(WAIT)
+                        .until(
+                                () -> cluster.ask(FULL, "APPEND " + topic + " " + value),
+                                answer -> answer.startsWith("OK "));
+        return "FETCH " + topic + reply.substring("OK".length());
     }
 
     /** A busy machine may need another try. */
