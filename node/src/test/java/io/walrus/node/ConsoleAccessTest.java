@@ -143,6 +143,21 @@ final class ConsoleAccessTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void signInFormIsHiddenUntilItsScriptHasLoaded() throws IOException {
+        Chromium chromium = Chromium.orSkip(dir, ConsoleAccessTest.class);
+        try (NodeFixture node = start(true);
+                BrowserPage page = chromium.open()) {
+            page.block("*.css", "*.js");
+
+            page.go(origin(node) + "/topics/orders");
+
+            page.awaitTrue("document.getElementById('token') !== null");
+            assertThat(page.is("document.getElementById('token').checkVisibility()")).isFalse();
+        }
+    }
+
     private static void signIn(BrowserPage page, String token) {
         page.awaitTrue("document.getElementById('token')?.checkVisibility() === true");
         page.text("document.getElementById('token').value = '" + token + "'");

@@ -22,6 +22,7 @@ function askForToken() {
   say(savedToken.get() && 'You were signed out, because this node no longer accepts your token.');
   savedToken.clear();
   document.body.classList.add('signed-out');
+  byId('sign-in').hidden = false;
   byId('plain-http').hidden = isSecureContext;
   byId('token').focus();
   return new Promise(resolve => byId('sign-in').addEventListener('submit', async event => {
@@ -43,6 +44,7 @@ function askForToken() {
 
 function welcome(viewer) {
   document.body.classList.remove('signed-out');
+  byId('sign-in').hidden = true;
   byId('token').value = '';
   document.querySelector('header nav a[href="/"]').hidden = !viewer.seesAll;
   if (viewer.name !== undefined) {

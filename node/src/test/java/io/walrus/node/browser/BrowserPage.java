@@ -57,6 +57,13 @@ public final class BrowserPage implements AutoCloseable {
         tools.ask("Page.navigate", new JsonObject().put("url", address));
     }
 
+    /** Fails all later requests whose addresses match a pattern, such as {@code *.css}. */
+    public void block(String... patterns) {
+        tools.ask(
+                "Network.setBlockedURLs",
+                new JsonObject().put("urls", new JsonArray(List.of(patterns))));
+    }
+
     /** What that expression is in the page, as text. */
     public String text(String expression) {
         JsonObject answer =
