@@ -31,6 +31,7 @@ import java.util.concurrent.CompletionStage;
  * from a backup.</td></tr>
  * <tr><td>9</td><td>Segments that an operator has given up, restores into a cluster that is in
  * use, and compressed and compacted segments.</td></tr>
+ * <tr><td>10</td><td>The formats that are new in version 0.4.0.</td></tr>
  * </table>
  */
 public final class FeatureLevel {
@@ -67,8 +68,11 @@ public final class FeatureLevel {
     /** Everything new in version 0.3.0, such as accepted losses and restores of single topics. */
     public static final int RECOVERY = 9;
 
+    /** Every format that is new in version 0.4.0. */
+    public static final int SAFEGUARDS = 10;
+
     /** The highest level that this release supports. */
-    public static final int NEWEST = 9;
+    public static final int NEWEST = 10;
 
     private FeatureLevel() {}
 

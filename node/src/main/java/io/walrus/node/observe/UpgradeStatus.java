@@ -62,7 +62,8 @@ public record UpgradeStatus(
                     new Level(
                             FeatureLevel.RECOVERY,
                             "0.3.0",
-                            "compression, compaction, transactions, accepting losses, restoring single topics, and Kafka group configs"));
+                            "compression, compaction, transactions, accepting losses, restoring single topics, and Kafka group configs"),
+                    new Level(FeatureLevel.SAFEGUARDS, "0.4.0", "the formats of version 0.4.0"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
         var supported = new TreeMap<Integer, Integer>();
