@@ -40,6 +40,8 @@
     <maven.compiler.release>17</maven.compiler.release>
 
     <vertx.version>5.1.6</vertx.version>
+    <!-- Newer than that of Vert.x, which lacks the fix for CVE-2026-89044. -->
+    <netty.version>4.2.21.Final</netty.version>
     <jraft.version>1.4.1</jraft.version>
     <jackson.version>2.22.4</jackson.version>
     <micrometer.version>1.17.2</micrometer.version>
@@ -143,6 +145,13 @@
         <groupId>com.fasterxml.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

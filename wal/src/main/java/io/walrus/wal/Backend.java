@@ -10,8 +10,8 @@ package io.walrus.wal;
  *
  * <p>{@code IO_URING} needs Linux 5.9 or newer on x86-64, with {@code /proc} mounted. It also needs
  * {@code io.netty:netty-transport-native-io_uring:linux-x86_64}. The runnable jar includes this
- * library, but an application must add it. Netty 4.2.13 (Vert.x 5.0.12) to 4.2.17 (Vert.x 5.1.6) is
- * supported, and all Netty jars must have the same version.
+ * library, but an application must add it. Netty 4.2.13 (Vert.x 5.0.12) to 4.2.21 is supported, and
+ * all Netty jars must have the same version.
  *
  * <p>If the kernel or a container forbids io_uring, or Netty is incompatible, {@code Wal.open}
  * fails and gives the reason. To check in advance, call {@code Wal.obstacle(Backend.IO_URING)} or
@@ -33,7 +33,7 @@ public enum Backend {
     /**
      * Uses Linux io_uring, and never maps topic files. An append of more than 32 KiB needs heap as
      * it does with {@link #FILE_CHANNEL}. Your application must include Netty's {@code
-     * netty-transport-native-io_uring}, version 4.2.13 to 4.2.17. Call {@link Wal#obstacle} to
+     * netty-transport-native-io_uring}, version 4.2.13 to 4.2.21. Call {@link Wal#obstacle} to
      * check whether this backend is available.
      */
     IO_URING,
