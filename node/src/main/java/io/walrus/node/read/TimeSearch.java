@@ -14,8 +14,9 @@ import java.util.concurrent.CompletionStage;
  * Finds the first position of a topic at or after a time: a binary search over the segments, whose
  * times rise, and then a search on the node that holds the segment. Any thread; nothing blocks.
  *
- * <p>Given-up segments and trimmed entries are skipped. If the position may be in a missing
- * segment, the result is the start of that segment, where a reader has to wait.
+ * <p>Given-up segments and trimmed entries are skipped. So are segments without entries, which have
+ * no time by which the search could choose a half. If the position may be in a missing segment, the
+ * result is the start of that segment, where a reader has to wait.
  */
 final class TimeSearch {
 
@@ -27,11 +28,14 @@ final class TimeSearch {
 
     private final String topic;
     private final List<SegmentMetadata> segments;
+    private final long epochMillis;
     private final Asked asked;
 
-    private TimeSearch(String topic, List<SegmentMetadata> segments, Asked asked) {
+    private TimeSearch(
+            String topic, List<SegmentMetadata> segments, long epochMillis, Asked asked) {
         this.topic = topic;
         this.segments = segments;
+        this.epochMillis = epochMillis;
         this.asked = asked;
     }
 
@@ -51,9 +55,12 @@ final class TimeSearch {
         List<SegmentMetadata> held =
                 topic.segments().stream()
                         .filter(segment -> segment.number() >= start.segment())
-                        .filter(segment -> segment == last || !segment.isLost(view))
+                        .filter(
+                                segment ->
+                                        segment == last
+                                                || !(segment.isLost(view) || isEmpty(segment)))
                         .toList();
-        return new TimeSearch(topic.name(), held, untrimmed)
+        return new TimeSearch(topic.name(), held, epochMillis, untrimmed)
                 .between(0, held.size() - 1)
                 .thenApply(found -> orMissing(view, topic, epochMillis, found))
                 .thenApply(
@@ -86,11 +93,16 @@ final class TimeSearch {
                     earlier.size().filter(size -> size.newestMillis() < epochMillis).isPresent();
             if (earlier.isMissing(view) && !isOlder) {
                 place = new CursorPosition(number, 0);
-            } else if (!earlier.isGivenUp() && !earlier.isSealedEmpty()) {
+            } else if (!earlier.isGivenUp() && !isEmpty(earlier)) {
                 break;
             }
         }
         return place.compareTo(start) < 0 ? start : place;
+    }
+
+    /** Whether a failover or compaction has left a sealed segment without entries. */
+    private static boolean isEmpty(SegmentMetadata segment) {
+        return segment.count().isPresent() && segment.records() == 0;
     }
 
     /** No segment in front of the range has it; the last one of the range does, or none. */
@@ -111,9 +123,17 @@ final class TimeSearch {
 
     /**
      * A segment without a count cannot be ruled out: its end is a good position to read on from.
+     * Nor can a newer one whose entries are damaged, or were compacted during the search.
      */
-    private static boolean isBehindTheLast(SegmentMetadata segment, long offset) {
-        return segment.count().isPresent() && offset >= segment.count().getAsLong();
+    private boolean isBehindTheLast(SegmentMetadata segment, long offset) {
+        boolean isNewer =
+                segment.size()
+                        .filter(
+                                size ->
+                                        Math.min(size.oldestMillis(), size.newestMillis())
+                                                >= epochMillis)
+                        .isPresent();
+        return offset >= segment.count().orElse(Long.MAX_VALUE) && !isNewer;
     }
 
     private static CompletionStage<CursorPosition> done(int segment, long offset) {
