@@ -227,7 +227,17 @@ public record ClusterMetadata(
 
     /** Returns the retention rule that applies to the topic. */
     public RetentionRule retentionOf(TopicMetadata topic) {
-        return topic.retention().orElse(retention);
+        return limitsApplyTo(topic)
+                ? retention
+                : topic.retention().orElseGet(() -> new RetentionRule(0, 0, 0, retention.unread()));
+    }
+
+    /**
+     * Returns whether the cluster's retention limits apply to the topic. They would remove the only
+     * record of a key that is rarely written, so a compacted topic must ask for them in its policy.
+     */
+    public boolean limitsApplyTo(TopicMetadata topic) {
+        return topic.retention().isEmpty() && !TopicSettings.isOnlyCompacted(topic.settings());
     }
 
     /**

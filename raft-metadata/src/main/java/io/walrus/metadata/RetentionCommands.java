@@ -44,7 +44,8 @@ final class RetentionCommands {
         if (before <= topic.firstSegment().number()) {
             return Commands.unchanged(state);
         }
-        RetentionRule rule = state.retentionOf(topic);
+        // Every release must decide alike, and 0.3.0 makes no exception for compacted topics.
+        RetentionRule rule = topic.retention().orElse(state.retention());
         boolean isTrimmed = topic.isBehind(topic.beginning(), before) && topic.trim().isPresent();
         if (!isTrimmed && !rule.equals(command.rule())) {
             return Commands.refused(state, RefusalCode.WRONG_STATE, command.rule(), rule);

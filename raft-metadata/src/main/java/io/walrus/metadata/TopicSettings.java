@@ -83,6 +83,12 @@ public final class TopicSettings {
         return isCompacted(settings) && "true".equals(settings.get(COMPACTION_ENABLED));
     }
 
+    /** Returns whether the topic is compacted, and its policy does not also have {@code delete}. */
+    public static boolean isOnlyCompacted(Map<String, String> settings) {
+        return isCompactionEnabled(settings)
+                && !settings.getOrDefault(CLEANUP_POLICY, "").contains("delete");
+    }
+
     /** Returns whether the policy asks for compaction, but an operator has yet to allow it. */
     public static boolean awaitsOptIn(Map<String, String> settings) {
         return isCompacted(settings) && !isCompactionEnabled(settings);

@@ -12,7 +12,7 @@ final class RetentionReport {
     /** The rule, where the topic begins, and how many entries the last removed segments had. */
     static void addTo(ObjectNode state, ClusterMetadata view, TopicMetadata topic) {
         state.put("retention", view.retentionOf(topic).word());
-        state.put("retention_of", topic.retention().isPresent() ? "topic" : "cluster");
+        state.put("retention_of", view.limitsApplyTo(topic) ? "cluster" : "topic");
         int first = topic.firstSegment().number();
         state.put("first_segment", first);
         ObjectNode removed = state.putObject("removed_segments");

@@ -237,14 +237,18 @@ public record RetentionPlan(
         return Math.max(firstYoung(facts), firstWithinSize(facts));
     }
 
-    /** A topic that is only compacted keeps the latest record of each key, even once it is read. */
     private static boolean removesWhatIsRead(Facts facts) {
-        Map<String, String> settings = facts.topic().settings();
-        return facts.rule().unread()
-                && !facts.readers().isEmpty()
-                && (!TopicSettings.isCompactionEnabled(settings)
-                        || settings.getOrDefault(TopicSettings.CLEANUP_POLICY, "")
-                                .contains("delete"));
+        return removesWhatIsRead(facts.topic(), facts.rule()) && !facts.readers().isEmpty();
+    }
+
+    /**
+     * Returns whether entries are removed as soon as all readers have passed them. A compacted
+     * topic keeps the latest record of each key, even once it is read.
+     */
+    public static boolean removesWhatIsRead(TopicMetadata topic, RetentionRule rule) {
+        return rule.unread()
+                && !rule.isLimited()
+                && !TopicSettings.isCompactionEnabled(topic.settings());
     }
 
     /** A young segment protects all later ones, whose dates may come from a wrong clock. */

@@ -7,6 +7,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
+import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ReplicaPlacement;
@@ -25,6 +26,7 @@ import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -32,6 +34,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
@@ -223,36 +226,47 @@ public final class TopicChanges {
                             "internal topics are neither compressed nor compacted, got "
                                     + topic.name()));
         }
-        return Refusals.caughtUp(metadata).compose(current -> edit(topic, edits));
-    }
-
-    private Future<Void> edit(TopicMetadata asked, Map<String, String> edits) {
-        Optional<TopicMetadata> topic =
-                metadata.view().topic(asked.name()).filter(known -> known.id() == asked.id());
-        if (topic.isEmpty()) {
-            return Refusals.failed(Reply.Err.unknownTopic(asked.name()));
-        }
-        Future<Void> applied = Future.succeededFuture();
-        try {
-            for (MetadataCommand command : SettingsChange.editing(topic.get(), edits)) {
-                applied =
-                        applied.compose(
-                                before ->
-                                        Refusals.appliedNewFeature(
-                                                Upgrades.propose(metadata, command), IF_UNKNOWN));
-            }
-        } catch (IllegalArgumentException invalid) {
-            return TopicAdmin.badRequest(invalid);
-        }
-        return applied;
+        return change(topic, (view, latest) -> SettingsChange.editing(view, latest, edits));
     }
 
     /** Sets how much of a topic is kept; without a rule, the cluster default applies. */
     public Future<Void> setRetention(TopicMetadata topic, Optional<RetentionRule> rule) {
-        return Refusals.applied(
-                Upgrades.propose(
-                        metadata, new MetadataCommand.SetRetention(topic.name(), topic.id(), rule)),
-                IF_UNKNOWN);
+        return change(topic, (view, latest) -> SettingsChange.keeping(view, latest, rule));
+    }
+
+    private Future<Void> change(
+            TopicMetadata topic,
+            BiFunction<ClusterMetadata, TopicMetadata, List<MetadataCommand>> plan) {
+        return Refusals.caughtUp(metadata).compose(current -> changeLatest(topic, plan));
+    }
+
+    private Future<Void> changeLatest(
+            TopicMetadata asked,
+            BiFunction<ClusterMetadata, TopicMetadata, List<MetadataCommand>> plan) {
+        ClusterMetadata view = metadata.view();
+        Optional<TopicMetadata> topic = StoredTopic.of(asked).knownIn(view);
+        if (topic.isEmpty()) {
+            return Refusals.failed(Reply.Err.unknownTopic(asked.name()));
+        }
+        List<MetadataCommand> commands;
+        try {
+            commands = plan.apply(view, topic.get());
+        } catch (IllegalArgumentException invalid) {
+            return TopicAdmin.badRequest(invalid);
+        }
+        Future<Void> applied = Future.succeededFuture();
+        for (MetadataCommand command : commands) {
+            applied = applied.compose(before -> propose(command));
+        }
+        return applied;
+    }
+
+    /** KEEP is older than the error code for a missing feature, and keeps its own. */
+    private Future<Void> propose(MetadataCommand command) {
+        CompletionStage<Outcome> proposed = Upgrades.propose(metadata, command);
+        return command instanceof PartitionCommand
+                ? Refusals.appliedNewFeature(proposed, IF_UNKNOWN)
+                : Refusals.applied(proposed, IF_UNKNOWN);
     }
 
     /** The same for all topics that have no rule of their own. */

@@ -8,6 +8,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.TrimPoint;
 import io.walrus.node.plane.Excess;
 import io.walrus.node.plane.ReplyCodecs;
@@ -102,7 +103,11 @@ final class RetentionHandlers {
     /** Asks the leader, which knows the shared cursor and the open segment. */
     void excess(TopicMetadata topic, Command.Excess excess, RoutedRequest request) {
         ClusterMetadata view = metadata.view();
-        RetentionRule rule = excess.rule().map(RetentionHandlers::rule).orElseGet(view::retention);
+        RetentionRule byDefault =
+                TopicSettings.isCompactionEnabled(topic.settings())
+                        ? RetentionRule.EVERYTHING
+                        : view.retention();
+        RetentionRule rule = excess.rule().map(RetentionHandlers::rule).orElse(byDefault);
         forwarder.toLeader(
                 request,
                 topic,
@@ -111,10 +116,10 @@ final class RetentionHandlers {
                                 request,
                                 ReplyCodecs.EXCESS,
                                 Future.fromCompletionStage(monitor.preview(topic, rule))
-                                        .map(plan -> excessOf(topic, plan))));
+                                        .map(plan -> excessOf(plan, !view.limitsApplyTo(topic)))));
     }
 
-    private static Excess excessOf(TopicMetadata topic, RetentionPlan plan) {
+    private static Excess excessOf(RetentionPlan plan, boolean hasOwnRule) {
         return new Excess(
                 plan.segments(),
                 plan.entries(),
@@ -122,6 +127,6 @@ final class RetentionHandlers {
                 plan.keptEntries(),
                 plan.keptBytes(),
                 plan.before(),
-                topic.retention().isPresent());
+                hasOwnRule);
     }
 }

@@ -11,6 +11,7 @@ import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.retention.RetentionPlan;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,7 @@ class SettingsChangeTest {
     private static final String POLICY = "cleanup.policy";
     private static final Map<String, String> COMPACT = Map.of(POLICY, "compact");
     private static final RetentionRule ONE_DAY = new RetentionRule(86_400_000, 0, 0, false);
+    private static final RetentionRule UNREAD = new RetentionRule(0, 0, 0, true);
 
     private ClusterMetadata view = ClusterMetadata.EMPTY;
 
@@ -81,7 +83,7 @@ class SettingsChangeTest {
         store(Map.of(), new RetentionRule(86_400_000, 0, 0, true));
         var unread = new RetentionRule(0, 0, 0, true);
 
-        for (var command : SettingsChange.replacing(topic(), COMPACT, Optional.of(unread))) {
+        for (var command : SettingsChange.replacing(view, topic(), COMPACT, Optional.of(unread))) {
             apply(List.of(command));
             assertThat(isCompacted()).isTrue();
         }
@@ -111,6 +113,109 @@ class SettingsChangeTest {
         assertThat(topic().settings()).containsOnlyKeys("min.compaction.lag.ms", "segment.ms");
     }
 
+    @Test
+    void turningCompactionOffStartsNoRemovalEvenBetweenTwoCommands() {
+        inEveryCompactedState(
+                () -> {
+                    assertStartsNoRemoval(
+                            SettingsChange.editing(view, topic(), Map.of(POLICY, "delete")));
+                    assertThat(isCompacted()).isFalse();
+                });
+    }
+
+    @Test
+    void compactedTopicNeverGetsTheClustersLimits() {
+        inEveryCompactedState(
+                () -> {
+                    assertStartsNoRemoval(SettingsChange.keeping(view, topic(), Optional.empty()));
+                    assertThat(topic().retention().orElseThrow().isLimited()).isFalse();
+                });
+    }
+
+    @Test
+    void removingALimitThroughKafkaStartsNoRemoval() {
+        inEveryCompactedState(
+                () -> {
+                    var settings = new TreeMap<>(topic().settings());
+                    settings.put("retention.ms", "-1");
+                    assertStartsNoRemoval(
+                            SettingsChange.replacing(
+                                    view,
+                                    topic(),
+                                    settings,
+                                    Optional.of(RetentionRule.EVERYTHING)));
+                });
+    }
+
+    @Test
+    void compactedTopicThatAnEarlierReleaseLeftWithoutARuleIgnoresTheClustersLimits() {
+        store(SettingsChange.ofNewTopic(COMPACT), ONE_DAY);
+        setRules(Optional.empty(), ONE_DAY);
+
+        assertThat(view.retentionOf(topic())).isEqualTo(RetentionRule.EVERYTHING);
+    }
+
+    @Test
+    void compactedTopicKeepsReadRecordsUnderEitherPolicy() {
+        inEveryCompactedState(
+                () -> assertThat(RetentionPlan.removesWhatIsRead(topic(), UNREAD)).isFalse());
+    }
+
+    @Test
+    void repeatingAnInterruptedChangeCompletesIt() {
+        for (int applied = 1; applied <= 2; applied++) {
+            view = ClusterMetadata.EMPTY;
+            store(SettingsChange.ofNewTopic(COMPACT), UNREAD);
+            apply(
+                    SettingsChange.editing(view, topic(), Map.of(POLICY, "delete"))
+                            .subList(0, applied));
+
+            edit(Map.of(POLICY, "delete"));
+
+            assertThat(topic().retention()).contains(RetentionRule.EVERYTHING);
+        }
+    }
+
+    private void inEveryCompactedState(Runnable check) {
+        var rules =
+                List.of(
+                        RetentionRule.EVERYTHING,
+                        UNREAD,
+                        ONE_DAY,
+                        new RetentionRule(5, 0, 0, true));
+        for (String policy : List.of("compact", "compact,delete")) {
+            for (RetentionRule ofCluster : rules) {
+                for (int own = 0; own <= rules.size(); own++) {
+                    view = ClusterMetadata.EMPTY;
+                    store(SettingsChange.ofNewTopic(Map.of(POLICY, policy)), ONE_DAY);
+                    setRules(rules.stream().skip(own).findFirst(), ofCluster);
+                    check.run();
+                }
+            }
+        }
+    }
+
+    private void setRules(Optional<RetentionRule> own, RetentionRule ofCluster) {
+        apply(
+                List.of(
+                        new MetadataCommand.SetRetention("t", topic().id(), own),
+                        new MetadataCommand.SetRetention("", 0, Optional.of(ofCluster))));
+    }
+
+    private void assertStartsNoRemoval(List<MetadataCommand> commands) {
+        RetentionRule before = view.retentionOf(topic());
+        for (MetadataCommand command : commands) {
+            apply(List.of(command));
+            RetentionRule now = view.retentionOf(topic());
+            String step = "%s after %s".formatted(before, command);
+            assertThat(now.ageMillis()).as(step).isIn(0L, before.ageMillis());
+            assertThat(RetentionPlan.removesWhatIsRead(topic(), now)).as(step).isFalse();
+            if (before.unread() && (isCompacted() || now.isLimited())) {
+                assertThat(now.unread()).as(step).isTrue();
+            }
+        }
+    }
+
     private void store(Map<String, String> settings, RetentionRule rule) {
         apply(
                 List.of(
@@ -125,11 +230,11 @@ class SettingsChangeTest {
     }
 
     private void replace(Map<String, String> settings) {
-        apply(SettingsChange.replacing(topic(), settings, topic().retention()));
+        apply(SettingsChange.replacing(view, topic(), settings, topic().retention()));
     }
 
     private void edit(Map<String, String> edits) {
-        apply(SettingsChange.editing(topic(), edits));
+        apply(SettingsChange.editing(view, topic(), edits));
     }
 
     private void apply(List<MetadataCommand> commands) {

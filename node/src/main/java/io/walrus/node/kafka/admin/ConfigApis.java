@@ -28,6 +28,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
@@ -339,12 +340,15 @@ final class ConfigApis {
             apply(edit, edited);
         }
         SortedMap<String, String> set = configs.checked(edited);
+        Set<String> touched = change.replacesAll() ? TopicConfigs.setOn(topic).keySet() : names;
+        boolean resetsLimit =
+                Stream.of(TopicConfigs.RETENTION_MS, TopicConfigs.RETENTION_BYTES)
+                        .anyMatch(name -> touched.contains(name) && !set.containsKey(name));
         Optional<RetentionRule> rule =
                 change.replacesAll() || !Collections.disjoint(names, TopicConfigs.OF_RETENTION)
-                        ? TopicConfigs.ruleFor(
-                                set, topic.settings(), topic.retention(), view.retention())
+                        ? TopicConfigs.ruleAfterChange(view, topic, set, resetsLimit)
                         : topic.retention();
-        return TopicConfigs.valid(() -> SettingsChange.replacing(topic, set, rule));
+        return TopicConfigs.valid(() -> SettingsChange.replacing(view, topic, set, rule));
     }
 
     private void apply(Edit edit, Map<String, String> edited) {

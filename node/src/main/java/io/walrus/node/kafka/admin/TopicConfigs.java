@@ -16,6 +16,7 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.spi.KafkaOptions;
 import io.walrus.node.storage.SegmentLimits;
+import io.walrus.node.topic.SettingsChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -444,6 +445,37 @@ final class TopicConfigs {
         boolean keepsUnread = limits.isLimited() && current.orElse(ofCluster).unread();
         return Optional.of(
                 new RetentionRule(limits.ageMillis(), limits.bytes(), entries, keepsUnread));
+    }
+
+    /**
+     * Returns the rule of an existing topic that gets these configs. The cluster's limits start to
+     * apply only if the client asks for them, and never because it turns compaction or another
+     * limit off.
+     *
+     * @param resetsLimit whether the client returns a retention limit to its default
+     */
+    static Optional<RetentionRule> ruleAfterChange(
+            ClusterMetadata view,
+            TopicMetadata topic,
+            Map<String, String> configs,
+            boolean resetsLimit) {
+        Optional<RetentionRule> current = SettingsChange.ownRuleOf(topic);
+        boolean asksForDefaults =
+                deletes(topic.settings()) ? resetsLimit : TopicSettings.isCompacted(configs);
+        if (asksForDefaults || view.limitsApplyTo(topic)) {
+            return ruleFor(configs, topic.settings(), current, view.retention());
+        }
+        boolean hasLimit =
+                configs.containsKey(RETENTION_MS) || configs.containsKey(RETENTION_BYTES);
+        if (deletes(configs) && !hasLimit && !resetsLimit) {
+            return current;
+        }
+        return ruleFor(
+                        configs,
+                        topic.settings(),
+                        current.or(() -> Optional.of(view.retentionOf(topic))),
+                        RetentionRule.EVERYTHING)
+                .or(() -> Optional.of(RetentionRule.EVERYTHING));
     }
 
     /** Kafka means no limit by -1, and a rule by 0. */

@@ -303,6 +303,27 @@ class AdminApisTest {
     }
 
     @Test
+    void turningCompactionOrALimitOffDoesNotStartTheClustersLimits() throws Exception {
+        await(CLUSTER.walrus().setClusterRetention(new Retention(DAY_MILLIS, 1L << 40, 0, false)));
+        try {
+            create("former", Map.of("cleanup.policy", "compact")).get();
+            for (int repeated = 0; repeated < 2; repeated++) {
+                alter("former", edit(OpType.SET, "cleanup.policy", "delete")).get();
+                assertRule("former", "everything");
+            }
+
+            await(CLUSTER.walrus().setRetention("former", new Retention(60_000, 0, 0, false)));
+            alter("former", edit(OpType.SET, "retention.ms", "-1")).get();
+            assertRule("former", "everything");
+
+            alter("former", edit(OpType.DELETE, "retention.ms", "")).get();
+            assertRule("former", "age=" + DAY_MILLIS + ",bytes=" + (1L << 40));
+        } finally {
+            await(CLUSTER.walrus().setClusterRetention(Retention.EVERYTHING));
+        }
+    }
+
+    @Test
     void changeOfThePolicyKeepsUnreadRecordsAndNeverStartsToRemoveReadOnes() throws Exception {
         create("slow", Map.of("retention.ms", "60000")).get();
         await(CLUSTER.walrus().setRetention("slow", new Retention(60_000, 0, 0, true)));
