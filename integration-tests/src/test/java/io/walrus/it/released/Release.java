@@ -15,7 +15,8 @@ import java.util.List;
 public enum Release {
     B1F7DEC("b1f7dec"),
     EE2936D("ee2936d"),
-    V0_2_0("0abdb27");
+    V0_2_0("0abdb27"),
+    V0_3_0("b16573b");
 
     private final String commit;
 

@@ -49,7 +49,9 @@ final class StorageAfterUpgradeTest {
     private Path dir;
 
     @ParameterizedTest
-    @EnumSource(Release.class)
+    @EnumSource(
+            value = Release.class,
+            names = {"B1F7DEC", "EE2936D", "V0_2_0"})
     void sealedSegmentsAreCompressedOnceTheClusterIsUpgraded(Release release) throws IOException {
         try (var cluster = FaultyCluster.start(1, dir, SMALL_SEGMENTS, ReleasedJar.path(release))) {
             assertThat(cluster.ask(1, "REGISTER events")).isEqualTo("OK");
