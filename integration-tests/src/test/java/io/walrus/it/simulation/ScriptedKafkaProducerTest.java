@@ -139,6 +139,24 @@ final class ScriptedKafkaProducerTest {
     }
 
     @Test
+    void repeatedCommitIsFencedOnceItsOutcomeIsForgotten() {
+        run(
+                (script, ports, producer) -> {
+                    producer.produce("a", 12);
+                    var saved = producer.delayed();
+                    assertThat(producer.end(true, 5)).isEqualTo(NONE);
+                    for (int reuse = 0; reuse < 10; reuse++) {
+                        assertThat(new ScriptedKafkaProducer(script, ports, 2).init())
+                                .isEqualTo(NONE);
+                    }
+
+                    assertThat(saved.end(true, 1)).isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
+                    assertThat(saved.end(true, 3)).isEqualTo(Errors.PRODUCER_FENCED);
+                    assertThat(saved.end(true, 5)).isEqualTo(Errors.PRODUCER_FENCED);
+                });
+    }
+
+    @Test
     void pendingOffsetSurvivesARestartButNotTheLossOfItsTransaction() {
         run(
                 (script, ports, producer) -> {
@@ -156,7 +174,7 @@ final class ScriptedKafkaProducerTest {
                     time.runFor(15_000);
 
                     assertThat(producer.stableOffset()).isEqualTo(7L);
-                    assertThat(producer.end(true, 5)).isEqualTo(Errors.UNKNOWN_SERVER_ERROR);
+                    assertThat(producer.end(true, 5)).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
                 });
     }
 

@@ -12,6 +12,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.ProducerEpoch;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.transaction.Participant;
+import io.walrus.node.transaction.TransactionReport;
 import io.walrus.node.transaction.Transactions;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -37,7 +38,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
 import org.apache.kafka.common.requests.AddPartitionsToTxnResponse;
-import org.apache.kafka.common.requests.EndTxnRequest;
 
 /**
  * The APIs of Kafka's transaction coordinator. Any node answers them, so a producer does not notice
@@ -202,29 +202,40 @@ public final class TransactionApis {
                                         next ->
                                                 response.setProducerId(next.producerId())
                                                         .setProducerEpoch((short) next.epoch()));
-        return answer(request, ended.recover(failure -> explainEnd(producer, failure)));
+        return answer(request, ended.recover(failure -> explainEnd(request, producer, failure)));
     }
 
-    /** Kafka distinguishes a producer without an open transaction from one whose epoch is over. */
+    /**
+     * Kafka's error depends on who holds the id now, which the coordinator's refusal does not say.
+     */
     private Future<EndTxnResponseData> explainEnd(
-            TransactionalProducer producer, Throwable failure) {
-        if (Refusals.of(failure).code() != ErrorCode.ABORTED) {
-            return Future.failedFuture(failure);
+            KafkaRequest request, TransactionalProducer sender, Throwable failure) {
+        Future<Void> isExplainable =
+                switch (Refusals.of(failure).code()) {
+                    // Until its markers are stored, a transaction is described with its own epoch.
+                    case ABORTED -> transactions.awaitMarkers(sender.id());
+                    case FORGOTTEN -> Future.succeededFuture();
+                    default -> Future.failedFuture(failure);
+                };
+        return isExplainable
+                .compose(ready -> transactions.describe(sender.id()))
+                .map(reports -> errorOfEnd(request, sender, reports))
+                .map(error -> new EndTxnResponseData().setErrorCode(error.code()));
+    }
+
+    /**
+     * A commit whose outcome is forgotten counts as fenced, as in Kafka. Flink repeats such a
+     * commit when it restores a savepoint, and continues after that error.
+     */
+    private static Errors errorOfEnd(
+            KafkaRequest request, TransactionalProducer sender, List<TransactionReport> reports) {
+        if (reports.isEmpty()) {
+            return Errors.INVALID_PRODUCER_ID_MAPPING;
         }
-        return transactions
-                .awaitMarkers(producer.id())
-                .compose(finished -> transactions.describe(producer.id()))
-                .compose(
-                        reports ->
-                                reports.stream()
-                                                .anyMatch(
-                                                        report ->
-                                                                report.producer().equals(producer))
-                                        ? Future.succeededFuture(
-                                                new EndTxnResponseData()
-                                                        .setErrorCode(
-                                                                Errors.INVALID_TXN_STATE.code()))
-                                        : Future.failedFuture(failure));
+        TransactionalProducer holder = reports.get(reports.size() - 1).producer();
+        return holder.producerId() == sender.producerId() && holder.epoch() == sender.epoch()
+                ? Errors.INVALID_TXN_STATE
+                : fenced(request);
     }
 
     private <T> CompletionStage<T> answer(KafkaRequest request, Future<T> result) {
@@ -245,23 +256,22 @@ public final class TransactionApis {
             // The only code on which both the Java client and librdkafka stop at once.
             return Errors.CLUSTER_AUTHORIZATION_FAILED;
         }
-        if (cause.code() == ErrorCode.FORGOTTEN
-                && request.body() instanceof EndTxnRequest end
-                && end.data().committed()) {
-            // An earlier attempt may have committed, and repeating this one cannot tell.
-            warn(cause.message());
-            return Errors.UNKNOWN_SERVER_ERROR;
-        }
         if (cause.code() == ErrorCode.AT_LIMIT) {
             warn(cause.message());
         }
         Errors error =
                 KafkaTransactions.errorOf(cause.code()).orElse(Errors.COORDINATOR_NOT_AVAILABLE);
-        boolean knowsFenced =
-                request.version() >= (isInit ? INIT_VERSION_WITH_FENCED : VERSION_WITH_FENCED);
-        return error == Errors.INVALID_PRODUCER_EPOCH && knowsFenced
+        return error == Errors.INVALID_PRODUCER_EPOCH ? fenced(request) : error;
+    }
+
+    private static Errors fenced(KafkaRequest request) {
+        int firstVersion =
+                request.body().apiKey() == ApiKeys.INIT_PRODUCER_ID
+                        ? INIT_VERSION_WITH_FENCED
+                        : VERSION_WITH_FENCED;
+        return request.version() >= firstVersion
                 ? Errors.PRODUCER_FENCED
-                : error;
+                : Errors.INVALID_PRODUCER_EPOCH;
     }
 
     /** These replies have no message, so the operator has to find the cause in the log. */
