@@ -175,7 +175,8 @@ def scram_verifier(digest: str, password: str) -> str:
 class Kafka:
     """Apache Kafka, whose behaviour is the reference. The first brokers are also controllers."""
 
-    def __init__(self) -> None:
+    def __init__(self, overrides: Mapping[str, object] | None = None) -> None:
+        self.overrides = dict(overrides or {})
         self.java = [*install.java(), "-Dorg.slf4j.simpleLogger.log.kafka.server.KafkaRaftServer=info"]
 
     def start(self, name: str, layout: Layout, servers: contextlib.ExitStack) -> list[Server]:
@@ -187,7 +188,7 @@ class Kafka:
         brokers = []
         for n in range(1, len(layout.ports) + 1):
             config = data / f"broker{n}.properties"
-            settings = self.settings(n, layout, controllers) | {"log.dirs": data / f"broker{n}"}
+            settings = self.settings(n, layout, controllers) | self.overrides | {"log.dirs": data / f"broker{n}"}
             config.write_text(lines(f"{key}={value}" for key, value in settings.items()))
             run([*self.java, "kafka.tools.StorageTool", "format", "-t", cluster_id, "-c", config, *credentials])
             brokers.append(Server(f"{name}/broker{n}", [*self.java, "kafka.Kafka", config], "Kafka Server started"))
