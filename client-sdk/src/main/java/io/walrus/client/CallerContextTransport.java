@@ -32,6 +32,11 @@ final class CallerContextTransport implements CommandTransport {
     }
 
     @Override
+    public Future<Reply> resend(Command command) {
+        return here(command, false, transport.resend(command));
+    }
+
+    @Override
     public Future<Reply> sendApart(Command.Wait command) {
         return here(command, true, transport.sendApart(command));
     }

@@ -25,6 +25,15 @@ public interface CommandTransport {
     Future<Reply> send(Command command);
 
     /**
+     * Repeats a command that has failed and may wait at the server again. It does not delay the
+     * commands of {@link #send}, and has no order among them. The default implementation just calls
+     * {@link #send}.
+     */
+    default Future<Reply> resend(Command command) {
+        return send(command);
+    }
+
+    /**
      * Sends a WAIT like {@link #send}, but so that it does not delay the replies to other commands.
      * {@link #close} does not wait for it. The default implementation just calls {@link #send}.
      */

@@ -11,10 +11,11 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connections for requests that wait at the server, one caller on each at a time. Any thread; the
- * lock guards the two lists.
+ * lock guards all fields.
  */
 final class LongPollConnections {
 
@@ -28,6 +29,7 @@ final class LongPollConnections {
     private final Supplier<TcpTransport> connect;
     private final Deque<TcpTransport> idle = new ArrayDeque<>();
     private final Set<TcpTransport> all = new HashSet<>();
+    private @Nullable TcpTransport shared;
     private boolean closed;
 
     LongPollConnections(Context eventLoop, Supplier<TcpTransport> connect) {
@@ -37,6 +39,18 @@ final class LongPollConnections {
 
     Future<Reply> send(Command command) {
         return exchange(connection -> connection.send(command));
+    }
+
+    /** Uses one connection for all callers, since a failover can bring thousands of them. */
+    synchronized Future<Reply> sendShared(Command command) {
+        if (closed) {
+            return refuse(Kind.CLOSED, "the client is closed");
+        }
+        if (shared == null) {
+            shared = connect.get();
+            all.add(shared);
+        }
+        return shared.send(command);
     }
 
     /** Lends a connection until the future completes; nothing may be in flight on it then. */

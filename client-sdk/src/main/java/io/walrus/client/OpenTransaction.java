@@ -28,14 +28,21 @@ final class OpenTransaction implements Transaction {
     private final TransactionRequests requests;
     private final Context eventLoop;
     private final TransactionalProducer producer;
+    private final Runnable onFirstChange;
     private final Map<String, TransactionAppends> partitions = new ConcurrentHashMap<>();
     private final Promise<Void> prepared = Promise.promise();
     private int unanswered;
     private boolean hasChanges;
     private boolean hasEnded;
     private @Nullable Throwable failure;
+    private @Nullable Throwable timeout;
 
-    OpenTransaction(TransactionRequests requests, TransactionalProducer producer) {
+    /**
+     * @param onFirstChange runs on the event loop
+     */
+    OpenTransaction(
+            TransactionRequests requests, TransactionalProducer producer, Runnable onFirstChange) {
+        this.onFirstChange = onFirstChange;
         this.requests = requests;
         this.eventLoop = requests.eventLoop;
         this.producer = producer;
@@ -62,6 +69,17 @@ final class OpenTransaction implements Transaction {
 
     synchronized boolean hasChanges() {
         return hasChanges;
+    }
+
+    /** Stops waiting for the function and its changes, and returns the first failure. */
+    Throwable expire(Throwable cause) {
+        Throwable first;
+        synchronized (this) {
+            timeout = cause;
+            first = failure == null ? cause : failure;
+        }
+        end(first);
+        return first;
     }
 
     /** Sends one abort immediately, because the transport is about to close. */
@@ -131,7 +149,7 @@ final class OpenTransaction implements Transaction {
         var command =
                 new TransactionCommand.CommitCursor(
                         topic, name, next.segment(), next.offset(), producer);
-        return retried(() -> requests.send(command)).mapEmpty();
+        return retried(requests.client.attempts(command)).mapEmpty();
     }
 
     @Override
@@ -158,7 +176,11 @@ final class OpenTransaction implements Transaction {
 
     /** The replies go to the event loop, because the caller may block until the commit. */
     private <T> Future<T> change(long bytes, Supplier<Future<T>> send) {
+        boolean isFirst;
         synchronized (this) {
+            if (timeout != null) {
+                return Future.failedFuture(timeout);
+            }
             if (hasEnded) {
                 return Future.failedFuture(
                         new IllegalStateException(
@@ -175,8 +197,12 @@ final class OpenTransaction implements Transaction {
             if (failure != null) {
                 return Future.failedFuture(failure);
             }
+            isFirst = !hasChanges;
             hasChanges = true;
             unanswered++;
+        }
+        if (isFirst) {
+            Contexts.run(eventLoop, onFirstChange);
         }
         Future<T> sent;
         try {

@@ -170,6 +170,11 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         return request.promise.future();
     }
 
+    @Override
+    public Future<Reply> resend(Command command) {
+        return longPolls.sendShared(command);
+    }
+
     /** On a connection that has no other request at that time. */
     @Override
     public Future<Reply> sendApart(Command.Wait command) {

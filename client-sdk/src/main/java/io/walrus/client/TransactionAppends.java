@@ -106,9 +106,10 @@ final class TransactionAppends {
         var command =
                 new TransactionCommand.AppendRecords(name, 0, producer, true, sequence, records);
         isInDoubt = false;
+        Supplier<Future<Reply>> attempts = requests.client.attempts(command);
         return retries.apply(
                         () ->
-                                requests.send(command)
+                                attempts.get()
                                         .onFailure(
                                                 failure ->
                                                         isInDoubt |=

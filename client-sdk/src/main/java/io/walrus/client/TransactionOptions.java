@@ -33,8 +33,10 @@ public final class TransactionOptions {
     }
 
     /**
-     * Returns how many milliseconds after its first change the cluster aborts a transaction. The
-     * same limit applies to the wait for its turn in the client.
+     * Returns how many milliseconds after its first change a transaction is aborted. Its future
+     * then fails with {@code ABORTED}, even if its function is still running. The same limit
+     * applies to the wait until the function starts, but not to the function's work before its
+     * first change. A request that starts or commits the transaction gets five more seconds.
      */
     public int getTimeoutMillis() {
         return timeoutMillis;

@@ -2,11 +2,11 @@ package io.walrus.client;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.walrus.client.WalrusClientException.Kind;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,17 +23,28 @@ final class TransactionPool {
     static final int ANONYMOUS_MAX = 256;
     private static final int IDS_MAX = 10_000;
 
+    /** Keeps one client from filling the coordinators with transactions that cannot finish. */
+    static final int UNSETTLED_MAX = 256;
+
+    private static final int SETTLE_PAUSE_MILLIS = 200;
+
     private final TransactionRequests requests;
     private final Context eventLoop;
     private final AdmissionGate gate;
+    private final TransactionRun.Timers timers;
 
     /** By transactional id, which is empty for the anonymous sessions. A fenced id has to stay. */
     private final Map<String, Sessions> byId = new HashMap<>();
 
-    private final Set<OpenTransaction> open = ConcurrentHashMap.newKeySet();
+    private final Set<TransactionRun<?>> running = ConcurrentHashMap.newKeySet();
     private volatile boolean isClosed;
 
     TransactionPool(TransactionRequests requests, int pendingMax) {
+        this(requests, pendingMax, TransactionRun.Timers.on(requests.eventLoop));
+    }
+
+    TransactionPool(TransactionRequests requests, int pendingMax, TransactionRun.Timers timers) {
+        this.timers = timers;
         this.requests = requests;
         this.eventLoop = requests.eventLoop;
         this.gate = new AdmissionGate(pendingMax, 0);
@@ -48,135 +59,133 @@ final class TransactionPool {
                             null));
         }
         Context caller = Contexts.currentOr(eventLoop);
-        Promise<T> outcome = Promise.promise();
-        Contexts.post(
-                eventLoop,
-                () ->
-                        inTurn(options, session -> run(session, options, caller, function))
-                                .andThen(ended -> gate.leave(0))
-                                .onComplete(outcome));
-        return Contexts.on(caller, outcome.future());
+
+        var run =
+                new TransactionRun<>(
+                        requests, timers, options.getTimeoutMillis(), caller, function);
+        running.add(run);
+        Future<T> outcome =
+                run.outcome()
+                        .andThen(
+                                ended -> {
+                                    running.remove(run);
+                                    gate.leave(0);
+                                });
+        Contexts.post(eventLoop, () -> enqueue(options.getTransactionalId(), run));
+        return Contexts.on(caller, outcome);
     }
 
-    private <T> Future<T> run(
-            TransactionSession session,
-            TransactionOptions options,
-            Context caller,
-            Function<Transaction, Future<T>> function) {
-        return session.begin(options.getTimeoutMillis())
-                .compose(
-                        producer -> {
-                            var transaction = new OpenTransaction(requests, producer);
-                            open.add(transaction);
-                            // Checked afterwards, so that a concurrent close cannot miss the
-                            // transaction.
-                            Future<T> prepared =
-                                    isClosed
-                                            ? Future.failedFuture(closed())
-                                            : transaction.prepare(caller, function);
-                            return prepared.transform(
-                                    result -> {
-                                        if (!open.remove(transaction)) {
-                                            return Future.failedFuture(closed());
-                                        }
-                                        if (!transaction.hasChanges()) {
-                                            return prepared;
-                                        }
-                                        return result.succeeded()
-                                                ? session.commit().map(committed -> result.result())
-                                                : session.abort().transform(aborted -> prepared);
-                                    });
-                        },
-                        failure -> Future.failedFuture(WalrusClientException.uncommitted(failure)));
-    }
-
-    private <T> Future<T> inTurn(
-            TransactionOptions options, Function<TransactionSession, Future<T>> work) {
-        String id = options.getTransactionalId();
+    private void enqueue(String id, TransactionRun<?> run) {
         if (isClosed) {
-            return Future.failedFuture(closed());
-        }
-        if (!id.isEmpty() && byId.size() >= IDS_MAX && !byId.containsKey(id)) {
-            return Future.failedFuture(
+            run.refuse(closed());
+        } else if (!id.isEmpty() && byId.size() >= IDS_MAX && !byId.containsKey(id)) {
+            run.refuse(
                     WalrusClientException.notSent(
                             Kind.INVALID,
                             "a client can use at most %d transactional ids; reuse them, or set none"
                                     .formatted(IDS_MAX),
                             null));
+        } else {
+            byId.computeIfAbsent(id, Sessions::new).add(run);
         }
-        Sessions sessions = byId.computeIfAbsent(id, Sessions::new);
-        // The release is queued, so that a long queue of failures does not overflow the stack.
-        return sessions.acquire(options.getTimeoutMillis())
-                .compose(
-                        session ->
-                                work.apply(session)
-                                        .andThen(
-                                                ended ->
-                                                        Contexts.post(
-                                                                eventLoop,
-                                                                () -> sessions.release(session))));
     }
 
     /** Aborts the transactions that have not begun to commit, so that they block no reader. */
     void close() {
         isClosed = true;
-        for (OpenTransaction transaction : List.copyOf(open)) {
-            if (open.remove(transaction)) {
-                transaction.abandon(closed());
-            }
-        }
+        List.copyOf(running).forEach(run -> run.abandon(closed()));
     }
 
     private static WalrusClientException closed() {
         return WalrusClientException.notSent(Kind.CLOSED, "the client is closed", null);
     }
 
-    /** The sessions of one id, and the transactions that wait for them in order. */
+    /**
+     * The sessions of one id, and the transactions that wait for them in order.
+     *
+     * <p>A coordinator makes a transaction wait until the previous one of its id has reached all
+     * participants. An anonymous session is therefore set aside until it is known to be settled.
+     */
     private final class Sessions {
         private final String id;
         private final Deque<TransactionSession> idle = new ArrayDeque<>();
-        private final Set<Promise<TransactionSession>> waiting = new LinkedHashSet<>();
-        private int count;
+        private final Set<TransactionSession> unsettled = new HashSet<>();
+        private final Set<TransactionSession> settling = new HashSet<>();
+        private final Set<TransactionRun<?>> waiting = new LinkedHashSet<>();
+        private int busy;
 
         Sessions(String id) {
             this.id = id;
         }
 
-        Future<TransactionSession> acquire(int millisMax) {
-            if (!idle.isEmpty()) {
-                return Future.succeededFuture(idle.pop());
-            }
-            if (count < (id.isEmpty() ? ANONYMOUS_MAX : 1)) {
-                count++;
-                return Future.succeededFuture(new TransactionSession(requests, id));
-            }
-            Promise<TransactionSession> turn = Promise.promise();
-            waiting.add(turn);
-            long timer =
-                    Contexts.after(
-                            eventLoop,
-                            millisMax,
-                            () ->
-                                    turn.tryFail(
-                                            WalrusClientException.notSent(
-                                                    Kind.TIMED_OUT,
-                                                    "the transaction did not start within %d ms, because a client runs only one for each transactional id and %d without an id; do not nest transactions, or start fewer at once"
-                                                            .formatted(millisMax, ANONYMOUS_MAX),
-                                                    null)));
-            return turn.future()
-                    .andThen(
-                            over -> {
-                                waiting.remove(turn);
-                                eventLoop.owner().cancelTimer(timer);
-                            });
+        void add(TransactionRun<?> run) {
+            waiting.add(run);
+            run.outcome().onFailure(failure -> waiting.remove(run));
+            run.limitWait(this::whyWaiting);
+            startWaiting();
         }
 
-        void release(TransactionSession session) {
-            if (waiting.isEmpty()) {
-                idle.push(session);
-            } else {
-                waiting.iterator().next().complete(session);
+        private String whyWaiting() {
+            return unsettled.size() >= UNSETTLED_MAX
+                    ? "%d earlier transactions of this client are still waiting for a participant; see 'walrus transaction list'"
+                            .formatted(unsettled.size())
+                    : "a client runs only one for each transactional id and %d without an id; do not nest transactions, or start fewer at once"
+                            .formatted(ANONYMOUS_MAX);
+        }
+
+        private void startWaiting() {
+            while (!waiting.isEmpty() && busy < (id.isEmpty() ? ANONYMOUS_MAX : 1)) {
+                if (idle.isEmpty() && unsettled.size() >= UNSETTLED_MAX) {
+                    List.copyOf(unsettled).forEach(this::settle);
+                    return;
+                }
+                TransactionSession session =
+                        idle.isEmpty() ? new TransactionSession(requests, id) : idle.pop();
+                TransactionRun<?> run = waiting.iterator().next();
+                waiting.remove(run);
+                busy++;
+                // The release is queued, so that a long queue of failures does not overflow the
+                // stack.
+                run.start(session, () -> Contexts.post(eventLoop, () -> release(session)));
             }
+        }
+
+        private void release(TransactionSession session) {
+            busy--;
+            if (!id.isEmpty() || session.isSettled()) {
+                idle.push(session);
+            } else if (session.hasEpoch()) {
+                unsettled.add(session);
+                // Its transaction may still be open, and hold readers back.
+                if (session.isInDoubt()) {
+                    settle(session);
+                }
+            }
+            startWaiting();
+        }
+
+        private void settle(TransactionSession session) {
+            if (settling.add(session)) {
+                session.settle()
+                        .onComplete(
+                                answer ->
+                                        timers.after(
+                                                SETTLE_PAUSE_MILLIS, () -> afterSettling(session)));
+            }
+        }
+
+        /**
+         * A session whose coordinator does not answer is dropped; a new id may have another one.
+         */
+        private void afterSettling(TransactionSession session) {
+            settling.remove(session);
+            if (session.isSettled()) {
+                idle.push(session);
+            }
+            if (session.isSettled() || session.isInDoubt()) {
+                unsettled.remove(session);
+            }
+            startWaiting();
         }
     }
 }

@@ -76,7 +76,9 @@ final class TransactionRequests implements RetryPolicy.Timer {
     /** Like {@link #end}, but repeats the request until all participants have the outcome. */
     Future<Epoch> finish(TransactionalProducer producer, boolean commits) {
         var end = new TransactionCommand.End(producer, commits);
-        return retried(() -> send(end).map(reply -> requireFinished(end, epochIn(end, reply))));
+        Supplier<Future<Reply>> attempts = client.attempts(end);
+        return retried(
+                () -> attempts.get().map(reply -> requireFinished(end, epochIn(end, reply))));
     }
 
     private static Epoch requireFinished(Command end, Epoch next) {
@@ -91,7 +93,7 @@ final class TransactionRequests implements RetryPolicy.Timer {
     }
 
     private Future<Epoch> nextEpoch(TransactionCommand.WithId command) {
-        return retried(() -> send(command)).map(reply -> epochIn(command, reply));
+        return retried(client.attempts(command)).map(reply -> epochIn(command, reply));
     }
 
     private static Epoch epochIn(TransactionCommand.WithId command, Reply reply) {

@@ -7,6 +7,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,11 +25,11 @@ final class TransactionSession {
     private int timeoutMillis;
     private @Nullable TransactionalProducer producer;
 
-    /**
-     * Whether the coordinator may have left the producer's epoch, have changes in it, or have yet
-     * to move a cursor that the next transaction may read.
-     */
+    /** Whether the coordinator may have left the producer's epoch, or have changes in it. */
     private boolean isInDoubt;
+
+    /** Whether the last outcome has yet to reach a participant, such as a cursor. */
+    private boolean isPending;
 
     private long confirmedNanos;
     private @Nullable Throwable fenced;
@@ -47,34 +48,55 @@ final class TransactionSession {
             return Future.failedFuture(fenced);
         }
         if (last != null
-                && !isInDoubt
+                && isSettled()
                 && timeoutMillis == wantedTimeoutMillis
                 && requests.nanoTime() - confirmedNanos <= IDLE_NANOS_MAX) {
             return Future.succeededFuture(last);
         }
         if (last == null || isAnonymous) {
+            producer = null;
             timeoutMillis = wantedTimeoutMillis;
             return noted(requests.init(id, timeoutMillis));
         }
         return timeoutMillis == wantedTimeoutMillis
-                ? resume(last)
+                ? resume(requests::finish)
                 : Future.failedFuture(
                         new IllegalArgumentException(
                                 "all transactions with the id '%s' must have its timeout of %d ms, got %d"
                                         .formatted(id, timeoutMillis, wantedTimeoutMillis)));
     }
 
+    /** Whether the id's earlier transactions are known to have taken effect everywhere. */
+    boolean isSettled() {
+        return !isInDoubt && !isPending;
+    }
+
+    boolean isInDoubt() {
+        return isInDoubt;
+    }
+
+    boolean hasEpoch() {
+        return producer != null;
+    }
+
+    /** Aborts the last transaction if it is still open, and asks once whether the id is settled. */
+    Future<?> settle() {
+        return resume(requests::end);
+    }
+
     /**
      * TXINIT would take the id back from a successor, so an abort asks for the next epoch. If the
      * last transaction turns out to be committed, repeating its commit does that.
      */
-    private Future<TransactionalProducer> resume(TransactionalProducer last) {
+    private Future<TransactionalProducer> resume(
+            BiFunction<TransactionalProducer, Boolean, Future<TransactionRequests.Epoch>> end) {
+        TransactionalProducer last = Objects.requireNonNull(producer);
         return noted(
-                requests.finish(last, false)
+                end.apply(last, false)
                         .recover(
                                 failure -> {
                                     if (hasCode(failure, ErrorCode.BAD_REQUEST)) {
-                                        return requests.finish(last, true);
+                                        return end.apply(last, true);
                                     }
                                     return hasCode(failure, ErrorCode.FORGOTTEN)
                                             ? requests.init(id, timeoutMillis)
@@ -104,9 +126,8 @@ final class TransactionSession {
     private Future<TransactionalProducer> noted(Future<TransactionRequests.Epoch> next) {
         return next.andThen(
                         answer -> {
-                            isInDoubt =
-                                    answer.failed()
-                                            || (!isAnonymous && answer.result().isPending());
+                            isInDoubt = answer.failed();
+                            isPending = answer.succeeded() && answer.result().isPending();
                             if (answer.succeeded()) {
                                 producer = answer.result().producer();
                                 confirmedNanos = requests.nanoTime();

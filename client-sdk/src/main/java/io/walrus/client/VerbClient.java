@@ -26,7 +26,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The verbs as futures of values, over any transport. */
@@ -558,6 +560,21 @@ final class VerbClient implements WalrusClient {
 
     private Future<Void> done(Command command) {
         return call(command, reply -> reply instanceof Reply.Ok ? null : unexpected(reply));
+    }
+
+    /**
+     * Returns a supplier that sends a request each time it is called. A request that has failed may
+     * wait at the node again, so its retries must not delay the client's other requests.
+     */
+    Supplier<Future<Reply>> attempts(Command command) {
+        var isRetry = new AtomicBoolean();
+        return () ->
+                read(
+                        isRetry.getAndSet(true)
+                                ? transport.resend(command)
+                                : transport.send(command),
+                        command,
+                        Function.identity());
     }
 
     private <T> Future<T> call(Command command, Function<Reply, T> read) {

@@ -213,7 +213,8 @@ public interface WalrusClient {
      *
      * @return a future with the function's result. If it fails, nothing was committed, unless
      *     {@link WalrusClientException#mayHaveHappened} is true. That is the case if the commit has
-     *     had no definite reply after a minute of retries.
+     *     had no definite reply after a minute of retries, or five seconds after the {@linkplain
+     *     TransactionOptions#getTimeoutMillis timeout}.
      */
     default <T> Future<T> transaction(
             TransactionOptions options, Function<Transaction, Future<T>> function) {

@@ -36,7 +36,7 @@ import java.util.function.Consumer;
  */
 final class LocalSession {
 
-    private record Call(Request request, long bytes, Consumer<Reply> answer) {}
+    private record Call(Request request, long bytes, boolean isApart, Consumer<Reply> answer) {}
 
     /** A batch and the calls that wait for its replies, by index. */
     private record Asked(RequestBatch batch, List<Call> calls) {}
@@ -96,6 +96,13 @@ final class LocalSession {
 
     /** Carries out one command; the answer is called once, also for a refusal. */
     void ask(Command command, Consumer<Reply> answer) {
+        ask(command, command.verb() == Verb.WAIT || command.waitMillis() > 0, answer);
+    }
+
+    /**
+     * @param isApart whether the command runs beside the others, instead of in their order
+     */
+    void ask(Command command, boolean isApart, Consumer<Reply> answer) {
         long bytes = command.entryBytes();
         if (bytes > options.frameBytesMax()) {
             answer.accept(tooLarge(bytes));
@@ -110,7 +117,7 @@ final class LocalSession {
             release(bytes);
             answer.accept(busy());
         } else {
-            arrived.add(new Call(command, bytes, answer));
+            arrived.add(new Call(command, bytes, isApart, answer));
             wake();
         }
     }
@@ -138,7 +145,7 @@ final class LocalSession {
         var calls = new ArrayList<Call>();
         Call next;
         while ((next = arrived.poll()) != null) {
-            if (mayTakeLong(next.request())) {
+            if (next.isApart()) {
                 startApart(next);
             } else {
                 calls.add(next);
@@ -152,11 +159,6 @@ final class LocalSession {
         startWaiting();
     }
 
-    private static boolean mayTakeLong(Request request) {
-        return request instanceof Command command
-                && (command.verb() == Verb.WAIT || command.waitMillis() > 0);
-    }
-
     /**
      * A WAIT blocks later replies on a connection, because they keep their order; here it does not.
      */
@@ -166,7 +168,7 @@ final class LocalSession {
             return;
         }
         dispatcher.start(
-                new RequestBatch(Verb.Group.CHANGE, List.of(call.request())),
+                RequestBatch.split(List.of(call.request())).get(0),
                 (index, reply) -> deliver(call, reply),
                 () -> {});
     }

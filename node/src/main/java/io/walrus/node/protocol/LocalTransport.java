@@ -24,6 +24,13 @@ public final class LocalTransport implements CommandTransport {
     }
 
     @Override
+    public Future<Reply> resend(Command command) {
+        Promise<Reply> reply = Promise.promise();
+        connection.askApart(command, reply::complete);
+        return reply.future();
+    }
+
+    @Override
     public Future<Reply> sendApart(PinnedCommand command) {
         return send(command);
     }

@@ -19,6 +19,11 @@ public final class LocalVerticle extends VerticleBase {
         /** Carries out one command; any thread. The answer comes once, also for a refusal. */
         void ask(Command command, Consumer<Reply> answer);
 
+        /** Like {@link #ask}, but the command neither waits for others nor delays them. */
+        default void askApart(Command command, Consumer<Reply> answer) {
+            ask(command, answer);
+        }
+
         /** Refuses what comes from now on; completes when everything before it is answered. */
         Future<Void> close();
     }
@@ -43,6 +48,11 @@ public final class LocalVerticle extends VerticleBase {
             @Override
             public void ask(Command command, Consumer<Reply> answer) {
                 session.ask(command, answer);
+            }
+
+            @Override
+            public void askApart(Command command, Consumer<Reply> answer) {
+                session.ask(command, true, answer);
             }
 
             @Override
