@@ -117,7 +117,7 @@ public record ConfigCommand(String topic, Map<String, String> settings)
                 });
     }
 
-    private static String shown(String text) {
+    static String shown(String text) {
         String start = text.substring(0, Math.min(text.length(), SHOWN_LENGTH_MAX));
         return "'" + start.replaceAll("[^ -~]", "?") + "'";
     }

@@ -502,7 +502,16 @@ public enum Verb {
     TXCALL(TransactionVerbs.TXCALL),
     TXMARK(TransactionVerbs.TXMARK),
     TXOPEN(TransactionVerbs.TXOPEN),
-    CURSCALL(CursorVerbs.CURSCALL);
+    CURSCALL(CursorVerbs.CURSCALL),
+    PREVIEW(
+            PreviewCommand.class,
+            Effect.NONE,
+            Group.READ_ONLY,
+            Access.ADMIN,
+            ReplyForm.JSON,
+            "PREVIEW <topic> <changes>",
+            in -> PreviewCommand.parse(in.name(), in.text()),
+            (preview, out) -> out.word(preview.text()));
 
     /** The effect of sending the same request twice. */
     public enum Effect {

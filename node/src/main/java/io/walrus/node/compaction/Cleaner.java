@@ -222,6 +222,18 @@ public final class Cleaner {
                         });
     }
 
+    /** Returns how many records a pass would examine now, if that metadata were in force. */
+    public CompletionStage<Long> preview(ClusterMetadata view, TopicMetadata topic) {
+        if (!isEnabled(topic)) {
+            return CompletableFuture.completedStage(0L);
+        }
+        Set<Integer> live = node.liveNodes().get();
+        return sizesOf(topic)
+                .thenApply(sizes -> CompactionPlan.of(factsOf(view, topic, live, sizes)))
+                .thenCompose(this::withinReaders)
+                .thenApply(CompactionPlan::recordsToClean);
+    }
+
     private void setAlarm() {
         long nextMillis = due.nextMillis();
         if (nextMillis < Long.MAX_VALUE) {
@@ -292,14 +304,8 @@ public final class Cleaner {
 
     /** Asks the readers and saves the producers only for a pass that is otherwise due. */
     private CompletionStage<Long> prepare(CompactionPlan plan) {
-        TopicMetadata topic = plan.facts().topic();
-        CompletionStage<CompactionPlan> allowed =
-                plan.facts().rule().unread()
-                        ? node.readers()
-                                .positions(topic)
-                                .thenApply(readers -> plan.keepingUnread(readers.values()))
-                        : CompletableFuture.completedStage(plan);
-        return allowed.thenCompose(this::saveProducers)
+        return withinReaders(plan)
+                .thenCompose(this::saveProducers)
                 .thenCompose(
                         ready ->
                                 ready.isDue()
@@ -307,6 +313,14 @@ public final class Cleaner {
                                         : rest(ready)
                                                 .thenCompose(
                                                         later -> in(CompactionPlan.POLL_MILLIS)));
+    }
+
+    private CompletionStage<CompactionPlan> withinReaders(CompactionPlan plan) {
+        return plan.facts().rule().unread()
+                ? node.readers()
+                        .positions(plan.facts().topic())
+                        .thenApply(readers -> plan.keepingUnread(readers.values()))
+                : CompletableFuture.completedStage(plan);
     }
 
     private CompletionStage<CompactionPlan> saveProducers(CompactionPlan plan) {

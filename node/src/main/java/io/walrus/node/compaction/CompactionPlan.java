@@ -129,6 +129,10 @@ record CompactionPlan(
         return work != Work.NONE;
     }
 
+    long recordsToClean() {
+        return work == Work.CLEAN ? segments.stream().mapToLong(SegmentMetadata::records).sum() : 0;
+    }
+
     /** The topic offset below which a complete pass has cleaned everything, or 0. */
     long cleanedOffset() {
         return work == Work.CLEAN ? segments.get(segments.size() - 1).endOffset().orElseThrow() : 0;

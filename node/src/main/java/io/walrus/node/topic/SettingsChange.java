@@ -124,6 +124,15 @@ public final class SettingsChange {
         return commands(view, topic, stored(topic.settings(), wanted, optsIn), rule);
     }
 
+    /** Returns the metadata as these commands would leave it. */
+    public static ClusterMetadata resultOf(ClusterMetadata before, List<MetadataCommand> commands) {
+        ClusterMetadata view = before;
+        for (MetadataCommand command : commands) {
+            view = view.apply(command).next();
+        }
+        return view;
+    }
+
     private static SortedMap<String, String> stored(
             Map<String, String> current, Map<String, String> wanted, boolean optsIn) {
         checkLags(current, wanted);

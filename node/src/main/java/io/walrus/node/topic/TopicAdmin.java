@@ -131,6 +131,7 @@ public final class TopicAdmin {
         if (!assigned.isEmpty() && assigned.size() != added) {
             return contended(topic.name());
         }
+        EndedGuarantee.log(EndedGuarantee.ofPartitions(topic, count));
         return propose(
                 added,
                 topic.replicas(),

@@ -13,6 +13,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.Verb;
@@ -70,7 +71,7 @@ public final class ClientRequests {
         String name = sent.topic();
         if (TopicName.hasPartition(name)) {
             askPartition(sent, isConnected, answer);
-        } else if (TOPIC_WIDE.contains(sent.verb())) {
+        } else if (isTopicWide(sent)) {
             router.ask(sent, false, isConnected, answer);
         } else if (sent instanceof PinnedCommand pinned
                 && metadata.view().mayAppearLater(pinned.topicId())) {
@@ -85,10 +86,15 @@ public final class ClientRequests {
         }
     }
 
+    private static boolean isTopicWide(Command.OnTopic sent) {
+        return TOPIC_WIDE.contains(sent.verb())
+                || (sent.unpinned() instanceof PreviewCommand preview && preview.isTopicWide());
+    }
+
     private void askPartition(
             Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
         String name = sent.topic();
-        if (TOPIC_WIDE.contains(sent.verb())) {
+        if (isTopicWide(sent)) {
             answer.accept(
                     new Reply.Err(
                             ErrorCode.BAD_REQUEST,

@@ -18,6 +18,7 @@ import io.walrus.node.cursor.NamedCursors;
 import io.walrus.node.cursor.SharedCursors;
 import io.walrus.node.group.Groups;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.plane.Consequences;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.read.SegmentReader;
@@ -42,6 +43,7 @@ import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.PlacedRead;
+import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TimestampCommand;
@@ -99,6 +101,7 @@ public final class RequestHandlers {
             ReplicaRequests replicas,
             TopicSizes sizes,
             RetentionMonitor retention,
+            Previews previews,
             BackupPauses pauses,
             PartitionTransactions partitions,
             TransactionHandlers transactions,
@@ -189,6 +192,7 @@ public final class RequestHandlers {
         on(RecordCommand.Trim.class, keeping::trim);
         on(Command.Keep.class, keeping::keep);
         on(Command.Excess.class, keeping::excess);
+        onAnyNode(PreviewCommand.class, Consequences.CODEC, previews::answer);
         on(Command.Sizes.class, (topic, it, request) -> sizes.answer(topic, plain(request)));
         on(
                 UsageCommand.class,

@@ -19,6 +19,7 @@ import io.walrus.node.routing.RequestForwarder;
 import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.topic.EndedGuarantee;
 import io.walrus.node.topic.TopicChanges;
 import io.walrus.node.upgrade.Upgrades;
 import io.walrus.protocol.Command;
@@ -88,6 +89,7 @@ final class RetentionHandlers {
     }
 
     private Future<Void> trimAt(TopicMetadata topic, TrimPoint start) {
+        EndedGuarantee.log(EndedGuarantee.ofTrim(metadata.view(), topic, start.offset()));
         return Refusals.appliedNewFeature(
                         Upgrades.propose(
                                 metadata,

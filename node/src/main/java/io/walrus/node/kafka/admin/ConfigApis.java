@@ -15,6 +15,7 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.spi.KafkaOptions;
+import io.walrus.node.topic.EndedGuarantee;
 import io.walrus.node.topic.SettingsChange;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -283,6 +284,9 @@ final class ConfigApis {
                                 .thenApply(done -> new Outcome(change, ApiError.NONE));
                     }
                     List<MetadataCommand> commands = commandsFor(calls, view, change);
+                    if (!validatesOnly) {
+                        EndedGuarantee.log(view, commands);
+                    }
                     CompletionStage<?> applied = CompletableFuture.completedStage(null);
                     for (MetadataCommand command :
                             validatesOnly ? List.<MetadataCommand>of() : commands) {

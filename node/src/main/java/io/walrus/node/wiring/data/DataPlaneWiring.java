@@ -68,6 +68,7 @@ import io.walrus.node.verb.EntryProbe;
 import io.walrus.node.verb.LongPolls;
 import io.walrus.node.verb.Losses;
 import io.walrus.node.verb.NativeVerbs;
+import io.walrus.node.verb.Previews;
 import io.walrus.node.verb.ReplyMemory;
 import io.walrus.node.verb.RequestHandlers;
 import io.walrus.node.verb.TransactionHandlers;
@@ -346,6 +347,7 @@ public final class DataPlaneWiring {
                         replication.requests(),
                         sizes,
                         retention,
+                        new Previews(metadata, router, dataPlane, cleaner::preview, scheduler),
                         new BackupPauses(
                                 self, metadata, peers, cleaner::pause, transactions::pauseCommits),
                         partitionTransactions,
