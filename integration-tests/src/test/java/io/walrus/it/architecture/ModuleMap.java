@@ -93,9 +93,9 @@ final class ModuleMap {
             node.append             : metadata metadata.lease node.participant node.peer node.read node.segment node.storage node.task node.upgrade node.wait protocol
             node.cursor             : metadata node.coordinator node.plane node.read node.replica node.routing node.segment node.storage node.task node.topic node.upgrade protocol
             node.backup             : metadata metadata.lease node.append node.cursor node.peer node.read node.replica node.segment node.storage node.task node.upgrade protocol
-            node.coordinator        : metadata metadata.lease node.append node.read node.segment node.storage node.task protocol
+            node.coordinator        : metadata metadata.lease node.append node.read node.segment node.storage node.task node.topic protocol
             node.commit             : metadata node.coordinator node.participant node.segment node.storage node.upgrade protocol
-            node.group              : client metadata node.append node.coordinator node.participant node.read node.segment node.storage node.task protocol
+            node.group              : client metadata node.append node.coordinator node.participant node.read node.segment node.storage node.task node.topic protocol
             node.plane              : client metadata node.append node.commit node.group node.read node.segment node.storage node.task node.topic protocol
             node.routing            : client metadata metadata.lease node.append node.commit node.group node.peer node.plane node.read node.segment node.storage node.task node.topic node.wait protocol
             node.transaction        : client metadata node.coordinator node.participant node.plane node.routing node.segment node.storage node.task node.topic protocol

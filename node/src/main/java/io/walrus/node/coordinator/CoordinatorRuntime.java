@@ -9,6 +9,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.TopicFailure;
+import io.walrus.node.topic.StateReplicas;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,7 @@ public final class CoordinatorRuntime {
     final Scheduler scheduler;
 
     private final LeaseHolder self;
+    private final StateReplicas replicas;
 
     private final List<Terms<?>> kinds = new CopyOnWriteArrayList<>();
 
@@ -31,6 +33,11 @@ public final class CoordinatorRuntime {
         this.metadata = metadata;
         this.node = node;
         this.scheduler = scheduler;
+        this.replicas = new StateReplicas(metadata, this::isLedHere, scheduler);
+    }
+
+    public StateReplicas replicas() {
+        return replicas;
     }
 
     /** Adds a kind of coordinator. */
@@ -63,6 +70,7 @@ public final class CoordinatorRuntime {
     /** Wakes the terms whose topics have changed. Those whose segment is closed then end. */
     public void onChange(ViewChange change) {
         kinds.forEach(terms -> terms.onChange(change));
+        replicas.onChange(change);
     }
 
     /**
@@ -78,5 +86,6 @@ public final class CoordinatorRuntime {
     /** Ends the background work of all terms. */
     public void stop() {
         kinds.forEach(Terms::stop);
+        replicas.stop();
     }
 }

@@ -12,6 +12,7 @@ import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.coordinator.StateMachine;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.topic.StateReplicas;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -28,9 +29,6 @@ import java.util.concurrent.TimeUnit;
  * delegation that has ended cannot be held again.
  */
 final class CursorCoordinator implements Coordinator {
-
-    /** As many as the metadata has voters, whatever the cluster's default number of replicas is. */
-    static final int REPLICAS = 5;
 
     private static final int CURSOR_BYTES = 512;
 
@@ -93,7 +91,9 @@ final class CursorCoordinator implements Coordinator {
     private boolean isDurable() {
         ClusterMetadata view = metadata.view();
         int replicas = term.knownIn(view).map(open -> open.holders(view).size()).orElse(0);
-        return syncsEachAppend && !log.isBroken() && replicas >= view.replicasOf(REPLICAS);
+        return syncsEachAppend
+                && !log.isBroken()
+                && replicas >= view.replicasOf(StateReplicas.CURSORS_MIN);
     }
 
     private synchronized Optional<DelegatedCursor> find(Delegation.Cursor cursor, long number) {

@@ -20,6 +20,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.topic.NewTopic;
+import io.walrus.node.topic.StateReplicas;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -115,7 +116,7 @@ public final class Delegations {
                                 new NewTopic(
                                         TopicKind.CURSORS_TOPIC,
                                         Delegation.COORDINATORS.size(),
-                                        CursorCoordinator.REPLICAS));
+                                        StateReplicas.ofShared(view, TopicKind.CURSORS_TOPIC)));
         exists.onSuccess(isNew -> call(coordinatorFor(cursor), cursor, 0, 0, false));
     }
 

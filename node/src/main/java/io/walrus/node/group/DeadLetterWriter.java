@@ -76,6 +76,11 @@ final class DeadLetterWriter {
         this.failures = new FailureLog(() -> "writing the dead letters of " + group);
     }
 
+    /** Keeps the letters as well replicated as the entries. */
+    void checkReplicas() {
+        letters.checkReplicas(topicOfLetters());
+    }
+
     /** Moves entries whose last hold has expired, unless others are waiting already. */
     void buryExpired() {
         synchronized (this) {

@@ -394,6 +394,7 @@ final class GroupCoordinator implements Coordinator {
         }
         long now = clock.millis();
         missed.skipPending();
+        letters.checkReplicas();
         letters.buryExpired();
         store.markTime();
         long due = firstDueMillis();

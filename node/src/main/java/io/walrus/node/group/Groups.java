@@ -493,7 +493,7 @@ public final class Groups {
                     store,
                     metadata::view,
                     new CheckedEntries(node.records(topic), metadata, topic),
-                    new NodeDeadLetters(node, metadata, topic.name()),
+                    new NodeDeadLetters(node, metadata, runtime.replicas(), topic.name()),
                     memory,
                     work,
                     participants,

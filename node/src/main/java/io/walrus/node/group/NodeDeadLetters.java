@@ -1,15 +1,14 @@
 package io.walrus.node.group;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendResult;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.Payloads;
 import io.walrus.node.storage.ProducerSequence;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.topic.StateReplicas;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
@@ -27,11 +26,14 @@ final class NodeDeadLetters implements DeadLetters {
 
     private final Groups.Node node;
     private final MetadataService metadata;
+    private final StateReplicas replicas;
     private final String source;
 
-    NodeDeadLetters(Groups.Node node, MetadataService metadata, String source) {
+    NodeDeadLetters(
+            Groups.Node node, MetadataService metadata, StateReplicas replicas, String source) {
         this.node = node;
         this.metadata = metadata;
+        this.replicas = replicas;
         this.source = source;
     }
 
@@ -87,16 +89,15 @@ final class NodeDeadLetters implements DeadLetters {
         }
         return node.register(topic)
                 .toCompletionStage()
-                .thenCompose(created -> copyReplicas(find(topic).orElseThrow()));
+                .thenCompose(
+                        created ->
+                                replicas.initDeadLetters(
+                                        metadata.view().topic(topic).orElseThrow(), source));
     }
 
-    /** A letter may become the only copy of an entry, so it needs as many replicas. */
-    private CompletionStage<?> copyReplicas(StoredTopic topic) {
-        int replicas = metadata.view().topic(source).map(TopicMetadata::replicas).orElse(0);
-        return replicas == 0
-                ? CompletableFuture.completedStage(null)
-                : metadata.propose(
-                        new MetadataCommand.SetReplicas(topic.name(), topic.id(), replicas));
+    @Override
+    public void checkReplicas(String topic) {
+        replicas.checkDeadLetters(topic, source);
     }
 
     private static void requireStored(AppendResult result) {

@@ -300,8 +300,9 @@ public final class TopicChanges {
     /** Whether the leaders have rolled over, so that the client's next ack comes from two disks. */
     private boolean areAllReplicated() {
         ClusterMetadata view = metadata.view();
-        return view.topics().values().stream()
-                .noneMatch(topic -> UnreplicatedSegments.hasOne(view, topic));
+        return StateReplicas.areSet(view)
+                && view.topics().values().stream()
+                        .noneMatch(topic -> UnreplicatedSegments.hasOne(view, topic));
     }
 
     private boolean isKnown(String topic) {

@@ -19,6 +19,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.topic.NewTopic;
+import io.walrus.node.topic.StateReplicas;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
@@ -111,7 +112,11 @@ public final class Transactions implements Participants.Coordinators {
                             }
                             return plane.create(
                                             new NewTopic(
-                                                    TopicKind.TRANSACTIONS_TOPIC, COORDINATORS, 0))
+                                                    TopicKind.TRANSACTIONS_TOPIC,
+                                                    COORDINATORS,
+                                                    StateReplicas.ofShared(
+                                                            metadata.view(),
+                                                            TopicKind.TRANSACTIONS_TOPIC)))
                                     .mapEmpty();
                         });
     }

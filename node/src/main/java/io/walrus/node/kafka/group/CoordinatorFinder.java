@@ -12,6 +12,7 @@ import io.walrus.node.kafka.api.KafkaTransactions;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.topic.NewTopic;
+import io.walrus.node.topic.StateReplicas;
 import io.walrus.node.transaction.Transactions;
 import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.ErrorCode;
@@ -191,7 +192,12 @@ final class CoordinatorFinder {
     /** Creates the offsets topic unless it exists. Never fails. */
     static CompletionStage<Reply> createTopic(KafkaServices services) {
         return services.dataPlane()
-                .create(new NewTopic(OffsetsTopic.NAME, CommittedOffsets.PARTITIONS, 0))
+                .create(
+                        new NewTopic(
+                                OffsetsTopic.NAME,
+                                CommittedOffsets.PARTITIONS,
+                                StateReplicas.ofShared(
+                                        services.metadata().view(), OffsetsTopic.NAME)))
                 .map(Reply.ok())
                 .otherwise(Refusals::of)
                 .toCompletionStage();
