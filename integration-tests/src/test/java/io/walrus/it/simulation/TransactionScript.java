@@ -37,7 +37,7 @@ final class TransactionScript {
                 script -> steps.accept(new TransactionScript(script)));
     }
 
-    private TransactionScript(Script script) {
+    TransactionScript(Script script) {
         this.script = script;
         this.cluster = script.cluster;
         this.clients = script.clients;
@@ -73,7 +73,7 @@ final class TransactionScript {
                 .orElseThrow();
     }
 
-    private Machine leaderOf(String topic) {
+    Machine leaderOf(String topic) {
         return cluster.machine(
                 cluster.consensus.state().topic(topic).orElseThrow().lastSegment().leaderNode());
     }

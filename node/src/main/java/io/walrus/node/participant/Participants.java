@@ -18,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -35,6 +34,7 @@ import java.util.stream.Stream;
  */
 public final class Participants {
 
+    private static final System.Logger LOG = System.getLogger(Participants.class.getName());
     private static final long CHECK_MILLIS = 5_000;
     private static final int CHECKED_AT_ONCE_MAX = 1_000;
 
@@ -122,31 +122,42 @@ public final class Participants {
     }
 
     private boolean check() {
-        List<Pending> all = kinds.values().stream().flatMap(Kind::pending).toList();
-        Map<Long, List<Pending>> old =
-                all.stream()
-                        .filter(seen::contains)
-                        .collect(Collectors.groupingBy(Pending::transaction));
+        List<Pending> all = pending().toList();
+        List<Long> numbers =
+                all.stream().filter(seen::contains).map(Pending::transaction).distinct().toList();
         seen = Set.copyOf(all);
-        List<Long> numbers = List.copyOf(old.keySet());
+
         for (int from = 0; from < numbers.size(); from += CHECKED_AT_ONCE_MAX) {
             coordinators
                     .get()
                     .unknownAmong(
                             numbers.subList(
                                     from, Math.min(numbers.size(), from + CHECKED_AT_ONCE_MAX)))
-                    .onSuccess(
-                            orphans ->
-                                    orphans.forEach(
-                                            number ->
-                                                    old.getOrDefault(number, List.of())
-                                                            .forEach(this::abort)));
+                    .onSuccess(orphans -> abortAll(Set.copyOf(orphans)));
         }
         return !all.isEmpty();
     }
 
-    /** If the transaction has just ended normally, this second marker changes nothing. */
+    private Stream<Pending> pending() {
+        return kinds.values().stream().flatMap(Kind::pending);
+    }
+
+    /** Looks again, because a transaction that has just ended normally is unknown too. */
+    private void abortAll(Set<Long> unknown) {
+        if (!unknown.isEmpty()) {
+            pending()
+                    .filter(one -> unknown.contains(one.transaction()))
+                    .toList()
+                    .forEach(this::abort);
+        }
+    }
+
     private void abort(Pending orphan) {
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "Aborting transaction {0} in {1}, because no coordinator knows it. This is normal after a restore. After a loss of data, its other parts may have been committed",
+                Long.toString(orphan.transaction()),
+                orphan.topic());
         orphan.topic()
                 .knownIn(metadata.view())
                 .ifPresent(topic -> end(topic, new Marker(orphan.transaction(), false)));

@@ -157,13 +157,11 @@ public final class StateReplicas {
      * Corrects one topic at a time, because each correction makes every node examine all topics.
      */
     private boolean tick() {
-        for (Map.Entry<String, Rule> next : due.entrySet()) {
-            if (isProposing.get()) {
-                break;
-            }
+        while (!isProposing.get() && !due.isEmpty()) {
+            Map.Entry<String, Rule> next = due.entrySet().iterator().next();
             if (next.getValue().correctionIn(metadata.view()).isPresent()) {
                 correct(next.getValue());
-                break;
+                return true;
             }
             due.remove(next.getKey(), next.getValue());
         }

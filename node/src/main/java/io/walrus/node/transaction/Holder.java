@@ -1,5 +1,6 @@
 package io.walrus.node.transaction;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
@@ -28,7 +29,9 @@ record Holder(
         COMMITTED,
         ABORTED,
         TIMED_OUT,
-        ABORTED_BY_OPERATOR
+        ABORTED_BY_OPERATOR,
+        /** Stored only from {@link FeatureLevel#SAFEGUARDS} on. */
+        LOST_PART
     }
 
     /**
@@ -40,6 +43,23 @@ record Holder(
         Ending asFenced() {
             return new Ending(producerId, epoch, number, result, true);
         }
+
+        Ending withoutLoss() {
+            return result == Result.LOST_PART
+                    ? new Ending(producerId, epoch, number, Result.ABORTED, fenced)
+                    : this;
+        }
+    }
+
+    @Override
+    public TransactionRecord atLevel(int level) {
+        return level < FeatureLevel.SAFEGUARDS
+                ? new Holder(
+                        producer,
+                        timeoutMillis,
+                        usedMillis,
+                        endings.stream().map(Ending::withoutLoss).toList())
+                : this;
     }
 
     Optional<Ending> endingOf(TransactionalProducer of) {
@@ -105,6 +125,8 @@ record Holder(
                     case TIMED_OUT ->
                             "was aborted after its timeout of %d ms".formatted(timeoutMillis);
                     case ABORTED_BY_OPERATOR -> "was aborted by an operator";
+                    case LOST_PART ->
+                            "was aborted, because a loss of data or a restore may have removed some of its changes";
                     case ABORTED -> "was aborted";
                     case NONE, COMMITTED -> "is not open";
                 };

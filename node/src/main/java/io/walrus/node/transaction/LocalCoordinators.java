@@ -1,6 +1,7 @@
 package io.walrus.node.transaction;
 
 import io.vertx.core.Future;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.coordinator.CoordinatorRuntime;
@@ -13,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The transaction coordinators that run on this node. Any thread may call; nothing blocks. */
@@ -22,15 +24,18 @@ final class LocalCoordinators {
 
     private final Terms<TransactionCoordinator> terms;
     private final Markers markers;
+    private final Supplier<ClusterMetadata> view;
     private final Scheduler scheduler;
     private final LongSupplier clockMillis;
 
     LocalCoordinators(
             CoordinatorRuntime runtime,
             Markers markers,
+            Supplier<ClusterMetadata> view,
             Scheduler scheduler,
             LongSupplier clockMillis) {
         this.markers = markers;
+        this.view = view;
         this.scheduler = scheduler;
         this.clockMillis = clockMillis;
         // TransactionRules limits each state.
@@ -72,7 +77,7 @@ final class LocalCoordinators {
 
         @Override
         public String resetAdvice() {
-            return "To abort all unfinished transactions and forget all transactional ids, run 'walrus topic delete %s --yes'"
+            return "To forget all transactional ids and abort all unfinished transactions, even those that are partly committed, run 'walrus topic delete %s --yes'"
                     .formatted(TopicKind.TRANSACTIONS_TOPIC);
         }
 
@@ -81,25 +86,23 @@ final class LocalCoordinators {
             return new TransactionState();
         }
 
-        /**
-         * An older state could let a producer commit a transaction with some participants missing.
-         */
         @Override
         public CompletionStage<TransactionCoordinator> start(
                 Loaded<TransactionState> loaded, StateLog log) {
-            TransactionState state =
-                    loaded.state()
-                            .filter(found -> !loaded.hasPassedLoss())
-                            .orElseGet(TransactionState::new);
-            return CompletableFuture.completedStage(
+            var coordinator =
                     new TransactionCoordinator(
                             index,
-                            state,
+                            loaded.state().orElseGet(TransactionState::new),
                             log,
                             markers,
+                            view,
                             scheduler,
                             clockMillis,
-                            () -> terms.wake(loaded.topic().name())));
+                            () -> terms.wake(loaded.topic().name()));
+            if (loaded.hasPassedLoss()) {
+                coordinator.resumeAfterLoss();
+            }
+            return CompletableFuture.completedStage(coordinator);
         }
     }
 }

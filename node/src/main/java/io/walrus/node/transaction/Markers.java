@@ -1,6 +1,7 @@
 package io.walrus.node.transaction;
 
 import io.vertx.core.Future;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.plane.DataPlane;
@@ -18,6 +19,8 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionCommand;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /** Carries a decision out at all participants, however long that takes. Thread-safe. */
 final class Markers {
@@ -36,15 +39,25 @@ final class Markers {
         this.retry = new Retry(scheduler, 50, 2_000);
     }
 
-    /** Fails only after {@code isOver} has become true. A deleted topic needs no marker. */
-    Future<?> send(Marker marker, List<Participant> participants, BooleanSupplier isOver) {
+    /**
+     * Fails only after {@code isOver} has become true. A deleted topic needs no marker.
+     *
+     * @param offsetMax limits the target of a cursor, and may fall after a loss
+     */
+    Future<?> send(
+            Marker marker,
+            List<Participant> participants,
+            ToLongFunction<Participant> offsetMax,
+            BooleanSupplier isOver) {
         var failures = new FailureLog(() -> "finishing transaction " + marker.transaction());
         return Future.all(
                         participants.stream()
                                 .map(
                                         one ->
                                                 retry.run(
-                                                        () -> send(marker, one).toCompletionStage(),
+                                                        () ->
+                                                                send(marker, one, offsetMax)
+                                                                        .toCompletionStage(),
                                                         isOver,
                                                         failure ->
                                                                 failures.failed(
@@ -55,7 +68,8 @@ final class Markers {
                 .onSuccess(all -> failures.succeeded());
     }
 
-    private Future<Void> send(Marker marker, Participant participant) {
+    private Future<Void> send(
+            Marker marker, Participant participant, ToLongFunction<Participant> offsetMax) {
         StoredTopic topic = participant.topic();
         Participant.Cursor cursor = participant.cursor();
         if (topic.isDeletedIn(metadata.view()) || (cursor != null && !marker.commits())) {
@@ -66,13 +80,15 @@ final class Markers {
                         topic,
                         new TransactionCommand.Mark(
                                 topic.name(), marker.transaction(), marker.commits()))
-                : move(topic, cursor);
+                : move(
+                        topic,
+                        cursor,
+                        () -> Math.min(cursor.offset(), offsetMax.applyAsLong(participant)));
     }
 
     /** Like COMMIT, this never moves a cursor back. */
-    private Future<Void> move(StoredTopic topic, Participant.Cursor cursor) {
-        long start = topic.knownIn(metadata.view()).map(TopicMetadata::startOffset).orElse(0L);
-        return plane.locate(topic, Math.max(start, cursor.offset()))
+    private Future<Void> move(StoredTopic topic, Participant.Cursor cursor, LongSupplier target) {
+        return locate(topic, target)
                 .compose(
                         place ->
                                 call(
@@ -99,6 +115,15 @@ final class Markers {
                             }
                             return Future.succeededFuture();
                         });
+    }
+
+    /** The lookup may wait for the very seal that lowers the target. */
+    private Future<CursorPosition> locate(StoredTopic topic, LongSupplier target) {
+        long start = topic.knownIn(metadata.view()).map(TopicMetadata::startOffset).orElse(0L);
+        long offset = target.getAsLong();
+        Future<CursorPosition> found = plane.locate(topic, Math.max(start, offset));
+        return found.transform(
+                ended -> target.getAsLong() < offset ? locate(topic, target) : found);
     }
 
     private Future<Void> call(StoredTopic topic, Command.OnTopic command) {

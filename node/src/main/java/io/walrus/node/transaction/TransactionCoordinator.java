@@ -3,6 +3,7 @@ package io.walrus.node.transaction;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.coordinator.Coordinator;
 import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.segment.Reason;
@@ -14,6 +15,7 @@ import io.walrus.node.transaction.TransactionRecord.Decided;
 import io.walrus.node.transaction.TransactionRecord.Finished;
 import io.walrus.node.transaction.TransactionReport.State;
 import io.walrus.node.transaction.TransactionState.Unfinished;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,6 +26,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Coordinates the transactions of one partition of the internal topic, for one term.
@@ -36,6 +41,9 @@ import java.util.function.LongSupplier;
  */
 final class TransactionCoordinator implements Coordinator {
 
+    private static final System.Logger LOG =
+            System.getLogger(TransactionCoordinator.class.getName());
+
     /** A waiting reply delays the later ones on its connection, so the sender soon asks again. */
     private static final long WAIT_MILLIS_MAX = 250;
 
@@ -45,6 +53,7 @@ final class TransactionCoordinator implements Coordinator {
     private final TransactionRules rules;
     private final StateLog log;
     private final Markers markers;
+    private final Supplier<ClusterMetadata> view;
     private final Scheduler scheduler;
     private final Runnable wake;
 
@@ -58,6 +67,9 @@ final class TransactionCoordinator implements Coordinator {
     /** Changes with each commit and each term. */
     private long commitMark;
 
+    /** The version of the metadata that was last checked for losses. */
+    private long checkedVersion = -1;
+
     /**
      * @param wake asks for a {@link #tick}
      */
@@ -66,17 +78,28 @@ final class TransactionCoordinator implements Coordinator {
             TransactionState state,
             StateLog log,
             Markers markers,
+            Supplier<ClusterMetadata> view,
             Scheduler scheduler,
             LongSupplier clockMillis,
             Runnable wake) {
         this.state = state;
         this.log = log;
         this.markers = markers;
+        this.view = view;
         this.scheduler = scheduler;
         this.wake = wake;
-        this.rules = new TransactionRules(index, state, clockMillis, scheduler::nanoTime);
+        this.rules = new TransactionRules(index, state, view, clockMillis, scheduler::nanoTime);
         this.pausedUntilNanos = scheduler.nanoTime();
         this.commitMark = rules.nextNumber();
+    }
+
+    /** Call this before the snapshot, if the loaded state may lack its latest changes. */
+    synchronized void resumeAfterLoss() {
+        for (Unfinished open : state.keepOnlyDecisions()) {
+            warn(
+                    open,
+                    "is aborted, because its coordinator may have lost its latest state. If it was being committed, it may have taken effect in part");
+        }
     }
 
     /** Sends a result or a refusal only once everything that it rests on is stored. */
@@ -105,6 +128,9 @@ final class TransactionCoordinator implements Coordinator {
             if (end.commits() && pausedUntilNanos - scheduler.nanoTime() > 0) {
                 throw Reason.CHANGED.refusal("commits are paused briefly for a backup; try again");
             }
+            if (end.commits()) {
+                state.openOf(end.producer()).ifPresent(this::abortIfPartIsLost);
+            }
             return Future.succeededFuture(rules.end(end));
         }
         if (request instanceof CoordinatorRequest.Latest latest) {
@@ -120,6 +146,10 @@ final class TransactionCoordinator implements Coordinator {
             return Future.succeededFuture(abort(abort.number()));
         }
         if (request instanceof CoordinatorRequest.Unknown among) {
+            repeatCommits(
+                    one ->
+                            among.numbers().contains(one.number())
+                                    && LostParts.find(view.get(), one).isPresent());
             return Future.succeededFuture(
                     among.numbers().stream()
                             .filter(number -> state.find(number).isEmpty())
@@ -192,7 +222,7 @@ final class TransactionCoordinator implements Coordinator {
     }
 
     private Buffer takeUnwritten() {
-        Buffer entry = TransactionRecord.encode(unwritten);
+        Buffer entry = TransactionRecord.encode(unwritten, view.get().featureLevel());
         unwritten.clear();
         return entry;
     }
@@ -204,11 +234,16 @@ final class TransactionCoordinator implements Coordinator {
                 new InTransaction.Marker(
                         transaction.number(), transaction.state == State.COMMITTING);
         List<Participant> participants = List.copyOf(transaction.participants.values());
+        ToLongFunction<Participant> offsetMax =
+                one -> LostParts.firstReusedOffset(view.get(), transaction, one);
         BooleanSupplier isOver = log.ended().toCompletableFuture()::isDone;
         afterUnlock.add(
                 () ->
                         Future.fromCompletionStage(decision)
-                                .compose(stored -> markers.send(marker, participants, isOver))
+                                .compose(
+                                        stored ->
+                                                markers.send(
+                                                        marker, participants, offsetMax, isOver))
                                 .compose(sent -> forget(marker.transaction(), participants))
                                 .onSuccess(done::complete));
     }
@@ -221,6 +256,7 @@ final class TransactionCoordinator implements Coordinator {
         CompletionStage<Void> stored = CompletableFuture.completedStage(null);
         synchronized (this) {
             finishing.remove(number);
+            state.find(number).ifPresent(this::warnIfIncomplete);
             state.apply(finished);
             unwritten.add(finished);
             if (participants.stream().anyMatch(one -> one.cursor() != null)) {
@@ -249,15 +285,73 @@ final class TransactionCoordinator implements Coordinator {
                 .filter(one -> one.state != State.OPEN)
                 .forEach(one -> finishAfter(CompletableFuture.completedStage(null), one));
         return state.snapshot().stream()
-                .map(one -> TransactionRecord.encode(List.of(one)))
+                .map(one -> TransactionRecord.encode(List.of(one), view.get().featureLevel()))
                 .toList();
     }
 
     @Override
     public long tick() {
+        checkLosses();
         long nextMillis = abortExpired();
         flush();
         return nextMillis;
+    }
+
+    /** This does not wait for a commit, because the lost segment may be removed by then. */
+    private synchronized void checkLosses() {
+        ClusterMetadata now = view.get();
+        if (now.version() != checkedVersion) {
+            checkedVersion = now.version();
+            state.unfinished().stream()
+                    .filter(one -> one.state == State.OPEN)
+                    .forEach(this::abortIfPartIsLost);
+            repeatCommits(one -> LostParts.mayLackMarker(now, one));
+        }
+    }
+
+    private void abortIfPartIsLost(Unfinished open) {
+        Optional<String> loss = LostParts.find(view.get(), open);
+        if (loss.isPresent()) {
+            warn(open, "is aborted, because " + loss.get());
+            rules.abort(open, Result.LOST_PART);
+            writeChanges();
+        }
+    }
+
+    private void repeatCommits(Predicate<Unfinished> needsMarkers) {
+        for (Unfinished commit : state.recentCommits()) {
+            if (needsMarkers.test(commit)) {
+                rules.repeat(commit);
+                writeChanges();
+            }
+        }
+    }
+
+    /** A commit is final, since readers may have seen its other parts. */
+    private void warnIfIncomplete(Unfinished finished) {
+        if (finished.state == State.COMMITTING) {
+            LostParts.find(view.get(), finished)
+                    .ifPresent(
+                            loss ->
+                                    warn(
+                                            finished,
+                                            "was committed, but may be incomplete, because "
+                                                    + loss));
+        }
+    }
+
+    private static void warn(Unfinished transaction, String what) {
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "Transaction {0}, which began at {1} and includes {2}, {3}",
+                Long.toString(transaction.number()),
+                Instant.ofEpochMilli(transaction.begun.startMillis()),
+                transaction.participants.values().stream()
+                        .map(Participant::topic)
+                        .distinct()
+                        .limit(TransactionReports.LISTED_PARTICIPANTS_MAX)
+                        .toList(),
+                what);
     }
 
     /** Returns the time until the next timeout. */

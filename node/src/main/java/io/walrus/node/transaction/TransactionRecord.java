@@ -1,12 +1,15 @@
 package io.walrus.node.transaction;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.participant.TransactionJson;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One change to a {@link TransactionState}. An entry of the coordinator's log has the format
@@ -43,7 +46,22 @@ sealed interface TransactionRecord
     record Begun(long number, TransactionalProducer producer, long startMillis, int timeoutMillis)
             implements TransactionRecord {}
 
-    record Joined(long number, List<Participant> participants) implements TransactionRecord {}
+    /**
+     * Participants that were added.
+     *
+     * @param segments {@linkplain LostParts#firstSegmentOf where} each of them was at that time;
+     *     null in a log below {@link FeatureLevel#SAFEGUARDS}
+     */
+    record Joined(
+            long number,
+            List<Participant> participants,
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<Integer> segments)
+            implements TransactionRecord {
+        @Override
+        public TransactionRecord atLevel(int level) {
+            return level < FeatureLevel.SAFEGUARDS ? new Joined(number, participants, null) : this;
+        }
+    }
 
     record Decided(long number, boolean commits) implements TransactionRecord {}
 
@@ -55,10 +73,19 @@ sealed interface TransactionRecord
 
     record SnapshotEnd(long lastNumber) implements TransactionRecord {}
 
-    static Buffer encode(List<TransactionRecord> changes) {
+    /** Returns the form that every node of a cluster at this feature level can read. */
+    default TransactionRecord atLevel(int level) {
+        return this;
+    }
+
+    static Buffer encode(List<TransactionRecord> changes, int level) {
         return Buffer.buffer()
                 .appendByte(VERSION)
-                .appendBuffer(TransactionJson.encode(changes.toArray(TransactionRecord[]::new)));
+                .appendBuffer(
+                        TransactionJson.encode(
+                                changes.stream()
+                                        .map(one -> one.atLevel(level))
+                                        .toArray(TransactionRecord[]::new)));
     }
 
     static List<TransactionRecord> decode(Buffer entry) {

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /** Describes the state of one coordinator. */
 final class TransactionReports {
 
-    private static final int LISTED_PARTICIPANTS_MAX = 16;
+    static final int LISTED_PARTICIPANTS_MAX = 16;
 
     private TransactionReports() {}
 
@@ -58,7 +58,7 @@ final class TransactionReports {
                 switch (holder.lastResult()) {
                     case NONE -> State.EMPTY;
                     case COMMITTED -> State.COMMITTED;
-                    case ABORTED, TIMED_OUT, ABORTED_BY_OPERATOR -> State.ABORTED;
+                    case ABORTED, TIMED_OUT, ABORTED_BY_OPERATOR, LOST_PART -> State.ABORTED;
                 };
         return new TransactionReport(
                 shown(holder.producer()), 0, state, holder.timeoutMillis(), -1, 0, 0, List.of());

@@ -1,5 +1,6 @@
 package io.walrus.node.transaction;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.ProducerEpoch;
 import io.walrus.node.transaction.Holder.Ending;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -39,14 +41,20 @@ final class TransactionRules {
 
     private final int index;
     private final TransactionState state;
+    private final Supplier<ClusterMetadata> view;
     private final LongSupplier clockMillis;
     private final LongSupplier clockNanos;
     private final List<TransactionRecord> changes = new ArrayList<>();
 
     TransactionRules(
-            int index, TransactionState state, LongSupplier clockMillis, LongSupplier clockNanos) {
+            int index,
+            TransactionState state,
+            Supplier<ClusterMetadata> view,
+            LongSupplier clockMillis,
+            LongSupplier clockNanos) {
         this.index = index;
         this.state = state;
+        this.view = view;
         this.clockMillis = clockMillis;
         this.clockNanos = clockNanos;
         for (Unfinished loaded : state.unfinished()) {
@@ -112,7 +120,13 @@ final class TransactionRules {
         }
         requireRoom(open, missing.size());
         long number = open.map(Unfinished::number).orElseGet(() -> begin(holder));
-        change(new Joined(number, missing));
+        change(
+                new Joined(
+                        number,
+                        missing,
+                        missing.stream()
+                                .map(one -> LostParts.firstSegmentOf(view.get(), one))
+                                .toList()));
         return number;
     }
 
@@ -199,6 +213,12 @@ final class TransactionRules {
     /** Aborts a transaction without its producer, whose later requests in that epoch fail. */
     void abort(Unfinished open, Result cause) {
         put(decide(open, cause).inNextEpoch(this::newProducerId));
+    }
+
+    /** Makes a recent commit unfinished again, so that its markers are sent once more. */
+    void repeat(Unfinished commit) {
+        commit.records().forEach(this::change);
+        state.find(commit.number()).orElseThrow().startNanos = clockNanos.getAsLong();
     }
 
     long nextNumber() {

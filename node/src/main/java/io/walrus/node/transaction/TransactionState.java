@@ -12,6 +12,7 @@ import io.walrus.node.transaction.TransactionReport.State;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,12 +26,21 @@ import java.util.concurrent.TimeUnit;
  */
 final class TransactionState implements StateMachine.Replay<TransactionState> {
 
+    static final int RECENT_COMMITS_MAX = 256;
+    private static final int RECENT_PARTICIPANTS_MAX = 1_024;
+
     /** A transaction that is open, or whose markers are not all stored. */
     static final class Unfinished {
         Begun begun;
 
         /** By {@link Participant#key}. */
         final Map<Participant, Participant> participants = new LinkedHashMap<>();
+
+        /** By {@link Participant#key}. */
+        private final Map<Participant, Integer> firstSegments = new HashMap<>();
+
+        /** Whether this is a recent commit whose markers are sent a second time. */
+        private boolean isRepeated;
 
         State state = State.OPEN;
 
@@ -60,6 +70,25 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
             return TimeUnit.NANOSECONDS.toMillis(nowNanos - startNanos);
         }
 
+        int firstSegmentOf(Participant participant) {
+            return firstSegments.getOrDefault(participant.key(), LostParts.UNKNOWN_SEGMENT);
+        }
+
+        /** Returns the records that rebuild this transaction. */
+        List<TransactionRecord> records() {
+            var records = new ArrayList<TransactionRecord>(List.of(begun));
+            for (List<Participant> part :
+                    TransactionRecord.inParts(List.copyOf(participants.values()))) {
+                records.add(
+                        new Joined(
+                                number(), part, part.stream().map(this::firstSegmentOf).toList()));
+            }
+            if (state != State.OPEN) {
+                records.add(new Decided(number(), state == State.COMMITTING));
+            }
+            return records;
+        }
+
         boolean includes(Participant wanted) {
             Participant known = participants.get(wanted.key());
             return known != null && known.furthest(wanted).equals(known);
@@ -71,6 +100,11 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
 
     private final Map<Long, Unfinished> byNumber = new LinkedHashMap<>();
     private final Map<String, List<Unfinished>> byId = new HashMap<>();
+
+    /** The latest finished commits, oldest first, in case a participant loses its marker. */
+    private final Map<Long, Unfinished> recentCommits = new LinkedHashMap<>();
+
+    private int recentParticipantCount;
     private int participantCount;
     private long lastNumber;
     private boolean isComplete;
@@ -94,7 +128,7 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
         } else if (change instanceof Begun begun) {
             begin(new Unfinished(begun));
         } else if (change instanceof Joined joined) {
-            join(find(joined.number()).orElseThrow(), joined.participants());
+            join(find(joined.number()).orElseThrow(), joined);
         } else if (change instanceof Decided decided) {
             find(decided.number()).orElseThrow().state =
                     decided.commits() ? State.COMMITTING : State.ABORTING;
@@ -110,13 +144,22 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
 
     private void begin(Unfinished added) {
         byNumber.put(added.number(), added);
-        byId.computeIfAbsent(added.id(), id -> new ArrayList<>()).add(added);
+        added.isRepeated = forgetCommit(added.number());
+        List<Unfinished> ofId = byId.computeIfAbsent(added.id(), id -> new ArrayList<>());
+        ofId.add(added);
+        ofId.sort(Comparator.comparingLong(Unfinished::number));
         lastNumber = Math.max(lastNumber, added.number());
     }
 
-    private void join(Unfinished transaction, List<Participant> added) {
+    private void join(Unfinished transaction, Joined joined) {
         participantCount -= transaction.participants.size();
-        added.forEach(one -> transaction.participants.merge(one.key(), one, Participant::furthest));
+        List<Integer> segments = joined.segments();
+        for (int at = 0; at < joined.participants().size(); at++) {
+            Participant one = joined.participants().get(at);
+            transaction.participants.merge(one.key(), one, Participant::furthest);
+            transaction.firstSegments.putIfAbsent(
+                    one.key(), segments == null ? LostParts.UNKNOWN_SEGMENT : segments.get(at));
+        }
         participantCount += transaction.participants.size();
     }
 
@@ -125,19 +168,54 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
         participantCount -= finished.participants.size();
         byId.computeIfPresent(
                 finished.id(), (id, all) -> all.remove(finished) && all.isEmpty() ? null : all);
+        if (finished.state == State.COMMITTING && !finished.isRepeated) {
+            rememberCommit(finished);
+        }
+    }
+
+    /** Cursors are left out, because a second move could undo a SEEK. */
+    private void rememberCommit(Unfinished commit) {
+        commit.participants.keySet().removeIf(one -> one.cursor() != null);
+        commit.firstSegments.keySet().retainAll(commit.participants.keySet());
+        if (commit.participants.isEmpty() || commit.participants.size() > RECENT_PARTICIPANTS_MAX) {
+            return;
+        }
+        recentCommits.put(commit.number(), commit);
+        recentParticipantCount += commit.participants.size();
+        while (recentCommits.size() > RECENT_COMMITS_MAX
+                || recentParticipantCount > RECENT_PARTICIPANTS_MAX) {
+            forgetCommit(recentCommits.keySet().iterator().next());
+        }
+    }
+
+    private boolean forgetCommit(long number) {
+        Unfinished commit = recentCommits.remove(number);
+        recentParticipantCount -= commit == null ? 0 : commit.participants.size();
+        return commit != null;
+    }
+
+    /**
+     * Keeps only the decisions of a state that may lack its latest changes. An open transaction may
+     * lack participants, and the holder of an id may have been fenced.
+     *
+     * @return the open transactions, which are now aborting
+     */
+    List<Unfinished> keepOnlyDecisions() {
+        holders.clear();
+        List<Unfinished> open =
+                unfinished().stream().filter(one -> one.state == State.OPEN).toList();
+        open.forEach(one -> apply(new Decided(one.number(), false)));
+        return open;
     }
 
     /** Returns the records that rebuild this state. */
     List<TransactionRecord> snapshot() {
         var records = new ArrayList<TransactionRecord>(holders.values());
-        for (Unfinished one : byNumber.values()) {
-            records.add(one.begun);
-            TransactionRecord.inParts(List.copyOf(one.participants.values()))
-                    .forEach(part -> records.add(new Joined(one.number(), part)));
-            if (one.state != State.OPEN) {
-                records.add(new Decided(one.number(), one.state == State.COMMITTING));
-            }
+        for (Unfinished commit : recentCommits.values()) {
+            records.addAll(commit.records());
+            records.add(new Finished(commit.number()));
         }
+        byNumber.values().forEach(one -> records.addAll(one.records()));
         records.add(new SnapshotEnd(lastNumber));
         return records;
     }
@@ -163,6 +241,11 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
 
     Optional<Unfinished> find(long number) {
         return Optional.ofNullable(byNumber.get(number));
+    }
+
+    /** Returns a copy, oldest first. */
+    List<Unfinished> recentCommits() {
+        return List.copyOf(recentCommits.values());
     }
 
     /** Oldest first. */

@@ -74,6 +74,7 @@ public final class Transactions implements Participants.Coordinators {
                 new LocalCoordinators(
                         runtime,
                         new Markers(router, plane, metadata, scheduler),
+                        metadata::view,
                         scheduler,
                         clockMillis);
     }

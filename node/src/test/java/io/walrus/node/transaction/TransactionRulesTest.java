@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.transaction.CoordinatorRequest.End;
@@ -25,7 +27,8 @@ class TransactionRulesTest {
 
     private long nowMillis = 1_000;
     private final TransactionState state = new TransactionState();
-    private final TransactionRules rules = new TransactionRules(1, state, () -> nowMillis, () -> 0);
+    private final TransactionRules rules =
+            new TransactionRules(1, state, () -> ClusterMetadata.EMPTY, () -> nowMillis, () -> 0);
 
     @Test
     void repeatedCommitSucceedsAfterAFenceButGrantsNoEpoch() {
@@ -95,7 +98,14 @@ class TransactionRulesTest {
         long number = join(init("id"));
 
         for (long millis : List.of(100L, 300L)) {
-            assertThat(new TransactionRules(1, state, () -> millis, () -> 0).takeChanges())
+            assertThat(
+                            new TransactionRules(
+                                            1,
+                                            state,
+                                            () -> ClusterMetadata.EMPTY,
+                                            () -> millis,
+                                            () -> 0)
+                                    .takeChanges())
                     .isEmpty();
         }
 
@@ -166,11 +176,56 @@ class TransactionRulesTest {
                             .map(line -> Buffer.buffer().appendByte((byte) 1).appendString(line))
                             .toList();
             assertThat(records)
-                    .map(one -> TransactionRecord.encode(List.of(one)))
+                    .map(one -> TransactionRecord.encode(List.of(one), FeatureLevel.RECOVERY))
                     .isEqualTo(golden);
             golden.forEach(replayed::add);
         }
         assertThat(replayed.state().orElseThrow().snapshot()).isEqualTo(state.snapshot());
+    }
+
+    @Test
+    void lossesAreStoredOnlyAfterTheUpgrade() throws IOException {
+        TransactionalProducer producer = init("id");
+        rules.abort(state.find(join(producer)).orElseThrow(), Holder.Result.LOST_PART);
+        List<TransactionRecord> records =
+                List.of(
+                        new TransactionRecord.Joined(1, List.of(ORDERS), List.of(4)),
+                        state.holder("id").orElseThrow());
+
+        try (InputStream file =
+                Objects.requireNonNull(
+                        getClass().getResourceAsStream("transactions-level-10.jsonl"))) {
+            Buffer golden =
+                    Buffer.buffer()
+                            .appendByte((byte) 1)
+                            .appendString(Buffer.buffer(file.readAllBytes()).toString().strip());
+            assertThat(TransactionRecord.encode(records, FeatureLevel.SAFEGUARDS))
+                    .isEqualTo(golden);
+            assertThat(TransactionRecord.decode(golden)).isEqualTo(records);
+        }
+        assertThat(TransactionRecord.encode(records, FeatureLevel.RECOVERY).toString())
+                .doesNotContain("segments", "LOST_PART");
+    }
+
+    @Test
+    void latestCommitsOutliveATermAndAreRepeatedOnlyOnce() {
+        TransactionalProducer producer = init("id");
+        for (int i = 0; i <= TransactionState.RECENT_COMMITS_MAX; i++) {
+            long number = join(producer);
+            producer = end(producer, true);
+            state.apply(new TransactionRecord.Finished(number));
+        }
+        TransactionState.Unfinished repeated = state.recentCommits().get(0);
+        rules.repeat(repeated);
+        state.apply(new TransactionRecord.Finished(repeated.number()));
+
+        var next = new TransactionState();
+        state.snapshot().forEach(next::apply);
+
+        assertThat(next.unfinished()).isEmpty();
+        assertThat(next.recentCommits())
+                .hasSize(TransactionState.RECENT_COMMITS_MAX - 1)
+                .allMatch(one -> one.number() > repeated.number());
     }
 
     private TransactionalProducer init(String id) {
