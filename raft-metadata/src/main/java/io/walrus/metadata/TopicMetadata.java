@@ -404,6 +404,16 @@ public record TopicMetadata(
         return at < segments.size() ? Optional.of(segments.get(at)) : Optional.empty();
     }
 
+    /**
+     * Returns the segment that follows those which came from a backup, or empty if the partition
+     * has none of those. No boot of any store has led a restored segment.
+     */
+    public Optional<SegmentMetadata> segmentAfterRestore() {
+        return firstSegment().leaderBoot() == 0
+                ? segments.stream().filter(segment -> segment.leaderBoot() != 0).findFirst()
+                : Optional.empty();
+    }
+
     /** Returns the last stored segment with a lower number. */
     public Optional<SegmentMetadata> segmentBefore(int number) {
         int at = indexUpTo(number - 1);

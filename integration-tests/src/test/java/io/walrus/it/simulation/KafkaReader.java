@@ -108,19 +108,24 @@ final class KafkaReader {
 
     /** Kafka's consumers rewind or fail if the epoch of their last record ends before it. */
     private Future<Void> validate(KafkaLink link) {
+        var request = endOfEpoch(partition.topic, partition.index, epoch);
+        return link.send(request, 4, OffsetForLeaderEpochResponseData.class)
+                .onSuccess(reply -> reply.ifPresent(this::checkEndOfEpoch))
+                .mapEmpty();
+    }
+
+    static OffsetForLeaderEpochRequestData endOfEpoch(String topic, int index, int epoch) {
         var wanted =
                 new OffsetForLeaderEpochRequestData.OffsetForLeaderPartition()
-                        .setPartition(partition.index)
+                        .setPartition(index)
                         .setLeaderEpoch(epoch);
         var request = new OffsetForLeaderEpochRequestData();
         request.topics()
                 .add(
                         new OffsetForLeaderEpochRequestData.OffsetForLeaderTopic()
-                                .setTopic(partition.topic)
+                                .setTopic(topic)
                                 .setPartitions(List.of(wanted)));
-        return link.send(request, 4, OffsetForLeaderEpochResponseData.class)
-                .onSuccess(reply -> reply.ifPresent(this::checkEndOfEpoch))
-                .mapEmpty();
+        return request;
     }
 
     private void checkEndOfEpoch(OffsetForLeaderEpochResponseData reply) {
@@ -187,7 +192,7 @@ final class KafkaReader {
         }
         for (RecordBatch batch : FetchResponse.recordsOrFail(result).batches()) {
             batch.ensureValid();
-            epoch = batch.partitionLeaderEpoch();
+            advanceEpoch(batch.partitionLeaderEpoch());
             batch.forEach(
                     record -> {
                         TopicRecord read =
@@ -211,6 +216,15 @@ final class KafkaReader {
         sessionEnd = result.highWatermark();
         isAtEnd = position >= sessionEnd;
         return Future.succeededFuture();
+    }
+
+    private void advanceEpoch(int next) {
+        partition.expect(
+                next >= epoch,
+                () ->
+                        "the leader epoch fell from %d to %d at offset %d"
+                                .formatted(epoch, next, position));
+        epoch = next;
     }
 
     private void skipTo(long offset) {

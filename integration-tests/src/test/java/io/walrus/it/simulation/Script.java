@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.cli.backup.BackupCommands;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentId;
@@ -15,6 +16,7 @@ import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -121,6 +123,23 @@ final class Script {
     void pauseCleaners(String topic, long millis) {
         var partition = StoredTopic.of(cluster.consensus.state().topic(topic).orElseThrow());
         cluster.serving().forEach(node -> node.plane().cleaner().pause(partition, millis));
+    }
+
+    void backUp(Path dir) {
+        var result = clients.await(BlockingClient.start(clients, new BackupCommands(dir)::backUp));
+        assertThat(result.isDone()).as(result.messages()).isTrue();
+    }
+
+    /** Replaces the topic with its state in the first snapshot of a backup. */
+    void deleteAndRestore(Path dir) {
+        clients.insist(new Command.Delete(TOPIC));
+        time.runFor(500);
+        var backup = new BackupCommands(dir);
+        var restore =
+                BlockingClient.start(
+                        clients, link -> backup.restore(link, 1, Map.of(TOPIC, TOPIC)));
+        assertThat(clients.await(restore)).isEqualTo(new BackupCommands.Result(1, ""));
+        time.runFor(500);
     }
 
     void expel(Machine machine) {

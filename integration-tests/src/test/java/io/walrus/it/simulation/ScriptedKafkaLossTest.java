@@ -82,6 +82,8 @@ final class ScriptedKafkaLossTest {
                     long start = endOffset(script);
                     Machine only = leader(script, partition);
                     produceAndRoll(script, partition);
+                    var epochs = new KafkaLeaderEpochs(script, partition.ports, TOPIC);
+                    epochs.check();
                     var faults = new LossFaults(script.clients);
                     faults.replaceDisks(List.of(only));
                     faults.acceptLoss(TOPIC);
@@ -96,6 +98,7 @@ final class ScriptedKafkaLossTest {
                                         assertThat(batch.countOrNull()).isZero();
                                         assertThat(batch.nextOffset()).isEqualTo(end);
                                     });
+                    epochs.check();
                 });
     }
 

@@ -49,6 +49,9 @@ final class ScriptedRenumberingTest {
                     time.runFor(2_000);
                     assertThat(work(script, "failing")).isEqualTo(values(700, SEGMENTS));
                     assertThat(get(script, 250)).isEqualTo(values(0, 250));
+                    var epochs =
+                            new KafkaLeaderEpochs(script, new KafkaPorts(script.cluster), TOPIC);
+                    epochs.check();
 
                     script.pauseCleaners(TOPIC, 0);
                     time.runFor(10_000);
@@ -58,6 +61,7 @@ final class ScriptedRenumberingTest {
                                             .mapToInt(one -> one.parts().size())
                                             .sum())
                             .isLessThan(PARTS_MAX);
+                    epochs.check();
                     assertThat(get(script, SEGMENTS)).isEqualTo(values(250, SEGMENTS));
                     assertThat(work(script, "abandoned"))
                             .containsExactlyInAnyOrderElementsOf(values(0, SEGMENTS));

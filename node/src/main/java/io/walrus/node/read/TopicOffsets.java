@@ -58,12 +58,18 @@ public final class TopicOffsets {
      * @param topicOffset at least {@link #startOf}
      */
     public static Optional<CursorPosition> placeOf(TopicMetadata topic, long topicOffset) {
-        SegmentMetadata segment =
-                topic.segments().get(lastWithBaseUpTo(topic.segments(), topicOffset));
+        SegmentMetadata segment = segmentAt(topic, topicOffset);
         long offset = topicOffset - segment.baseOffset().orElse(0);
         return segment.state() == SegmentState.OPEN || offset < segment.count().orElse(0)
                 ? Optional.of(segment.placeOf(offset))
                 : Optional.empty();
+    }
+
+    /**
+     * The last segment that is known to start at or before a topic offset, or else the first one.
+     */
+    public static SegmentMetadata segmentAt(TopicMetadata topic, long topicOffset) {
+        return topic.segments().get(lastWithBaseUpTo(topic.segments(), topicOffset));
     }
 
     /**

@@ -1,12 +1,14 @@
 package io.walrus.node.kafka.data;
 
 import io.walrus.metadata.CompactionState;
+import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.read.TopicReads;
 import io.walrus.node.storage.RecordSink.Isolation;
+import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
@@ -21,9 +23,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * Fills the batches of fetches, and reads ahead for consumers that are catching up.
  *
  * <p>A consumer sends its next fetch only when it has processed the last reply, so the node
- * prepares the next few in the meantime. Only compaction changes acknowledged entries, so until its
- * next pass a prepared reply is valid for any consumer that asks for the same offset and isolation.
- * Any thread may call.
+ * prepares the next few in the meantime. A prepared reply is valid for any consumer that asks for
+ * the same offset and isolation, until a pass of compaction or a new leader epoch changes the
+ * records. Any thread may call.
  */
 final class FetchReads {
 
@@ -37,9 +39,14 @@ final class FetchReads {
     record Range(TopicMetadata partition, long end, int bytesMax, Isolation isolation) {}
 
     private record Start(
-            long topicId, Optional<CompactionState> passes, long topicOffset, Isolation isolation) {
+            long epoch,
+            long topicId,
+            Optional<CompactionState> passes,
+            long topicOffset,
+            Isolation isolation) {
         Start(Range range, long topicOffset) {
             this(
+                    range.partition().epoch(),
                     range.partition().id(),
                     range.partition().compaction(),
                     topicOffset,
@@ -64,6 +71,7 @@ final class FetchReads {
         }
     }
 
+    private final MetadataService metadata;
     private final TopicReads reads;
     private final MemoryBudget budget;
     private final Scheduler scheduler;
@@ -71,6 +79,7 @@ final class FetchReads {
     private final Map<Start, Ahead> prepared = new ConcurrentHashMap<>();
 
     FetchReads(KafkaServices services) {
+        this.metadata = services.metadata();
         this.reads = services.plane().reads();
         this.budget = services.memory().budget(NodeMemory.Use.READ_AHEAD);
         this.scheduler = services.scheduler();
@@ -165,17 +174,23 @@ final class FetchReads {
             return CompletableFuture.completedStage(null);
         }
         TopicMetadata partition = range.partition();
+        records.useEpochs(offset -> LeaderEpochs.at(latest(partition), offset));
         records.markHoles(partition.transactions().isPresent());
         records.useAppendTime(TopicSettings.usesAppendTime(partition.settings()));
         return reads.read(partition, TopicOffsets.placeOf(partition, from).orElseThrow(), records)
                 .thenCompose(
                         result -> {
                             TopicOffsets.offsetOf(partition, result.next())
-                                    .ifPresent(records::skipTo);
+                                    .ifPresent(records::endReadAt);
                             return records.nextOffset() > from
                                     ? fill(range, records)
                                     : CompletableFuture.completedStage(null);
                         });
+    }
+
+    /** A read may have caught up with metadata that raises the epoch of its records. */
+    private TopicMetadata latest(TopicMetadata partition) {
+        return StoredTopic.of(partition).knownIn(metadata.view()).orElse(partition);
     }
 
     private CompletionStage<FetchedRecords> release(Ahead ahead) {

@@ -1,12 +1,12 @@
 package io.walrus.node.kafka.data;
 
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.storage.EntryHeader;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.RecordSink.Isolation;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
+import java.util.function.LongToIntFunction;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -50,6 +50,7 @@ final class FetchedRecords implements RecordSink {
     private boolean isFull;
 
     private long segmentOffset;
+    private LongToIntFunction epochs = offset -> RecordBatch.NO_PARTITION_LEADER_EPOCH;
     private int epoch;
     private boolean usesAppendTime;
     private TimestampType batchType = TimestampType.CREATE_TIME;
@@ -90,6 +91,11 @@ final class FetchedRecords implements RecordSink {
         usesAppendTime = isLogAppendTime;
     }
 
+    /** Sets the source of the leader epoch of each topic offset. */
+    void useEpochs(LongToIntFunction epochAt) {
+        epochs = epochAt;
+    }
+
     /** Sets whether holes after the last record end with a marker. */
     void markHoles(boolean hasTransactions) {
         marksHoles = hasTransactions;
@@ -102,7 +108,8 @@ final class FetchedRecords implements RecordSink {
 
     @Override
     public void startSegment(SegmentMetadata segment) {
-        startBatch(segment.baseOffset().orElseThrow(), Brokers.leaderEpoch(segment));
+        long base = segment.baseOffset().orElseThrow();
+        startBatch(base, epochs.applyAsInt(base));
     }
 
     /**
@@ -115,8 +122,16 @@ final class FetchedRecords implements RecordSink {
         epoch = leaderEpoch;
     }
 
+    /** Passes the holes at the end of a read, which may include whole segments. */
+    void endReadAt(long topicOffset) {
+        if (topicOffset > nextOffset && epochs.applyAsInt(topicOffset - 1) != epoch) {
+            endBatch();
+        }
+        skipTo(topicOffset);
+    }
+
     /** Passes the holes before a topic offset. */
-    void skipTo(long topicOffset) {
+    private void skipTo(long topicOffset) {
         if (topicOffset - batchOffset > Integer.MAX_VALUE) {
             endBatch();
         }
@@ -182,7 +197,7 @@ final class FetchedRecords implements RecordSink {
         return MemoryRecords.withEndTransactionMarker(
                 nextOffset - 1,
                 RecordBatch.NO_TIMESTAMP,
-                epoch,
+                epochs.applyAsInt(nextOffset - 1),
                 0,
                 (short) 0,
                 new EndTransactionMarker(ControlRecordType.COMMIT, 0));
@@ -208,7 +223,7 @@ final class FetchedRecords implements RecordSink {
                 RecordBatch.NO_SEQUENCE,
                 nextOffset - 1,
                 nextOffset - 1,
-                epoch,
+                epochs.applyAsInt(nextOffset - 1),
                 TimestampType.CREATE_TIME,
                 RecordBatch.NO_TIMESTAMP,
                 false,

@@ -1,6 +1,5 @@
 package io.walrus.node.kafka.data;
 
-import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaRequest;
@@ -125,7 +124,7 @@ final class OffsetQueries {
                 throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
             }
             return CompletableFuture.completedStage(
-                    bound(TopicOffsets.startOf(partition), partition.firstSegment()));
+                    bound(partition, TopicOffsets.startOf(partition)));
         }
         boolean isMax =
                 time == ListOffsetsRequest.MAX_TIMESTAMP && request.version() >= VERSION_WITH_MAX;
@@ -143,7 +142,7 @@ final class OffsetQueries {
                         PartitionReads.isolationOf(
                                 request.data(ListOffsetsRequestData.class).isolationLevel()));
         if (time == ListOffsetsRequest.LATEST_TIMESTAMP) {
-            return CompletableFuture.completedStage(bound(end, partition.lastSegment()));
+            return CompletableFuture.completedStage(bound(partition, end));
         }
         return time == ListOffsetsRequest.MAX_TIMESTAMP
                 ? search.findLatest(partition, end, request)
@@ -151,9 +150,10 @@ final class OffsetQueries {
     }
 
     private static Optional<TimestampSearch.Found> bound(
-            long topicOffset, SegmentMetadata segment) {
+            TopicMetadata partition, long topicOffset) {
         return Optional.of(
-                new TimestampSearch.Found(topicOffset, -1, Brokers.leaderEpoch(segment)));
+                new TimestampSearch.Found(
+                        topicOffset, -1, LeaderEpochs.at(partition, topicOffset)));
     }
 
     CompletionStage<OffsetForLeaderEpochResponseData> epochEnds(KafkaRequest request) {
@@ -209,7 +209,7 @@ final class OffsetQueries {
         if (epoch < 0) {
             return CompletableFuture.completedStage(-1L);
         }
-        OptionalLong sealedEnd = sealedEndOf(partition, epoch);
+        OptionalLong sealedEnd = LeaderEpochs.sealedEndOf(partition, epoch);
         if (sealedEnd.isPresent()) {
             return CompletableFuture.completedStage(sealedEnd.getAsLong());
         }
@@ -220,20 +220,8 @@ final class OffsetQueries {
                                 CompletableFuture.completedStage(
                                         epoch > Brokers.leaderEpoch(extent.partition())
                                                 ? -1
-                                                : sealedEndOf(extent.partition(), epoch)
+                                                : LeaderEpochs.sealedEndOf(
+                                                                extent.partition(), epoch)
                                                         .orElse(extent.end())));
-    }
-
-    /**
-     * A failover raises the epoch of the segment that it interrupts, so an epoch belongs to the
-     * first segment that has reached it. Empty unless that segment is sealed.
-     */
-    private static OptionalLong sealedEndOf(TopicMetadata partition, int epoch) {
-        return partition.segments().stream()
-                .filter(each -> Brokers.leaderEpoch(each) >= epoch)
-                .findFirst()
-                .flatMap(segment -> partition.segmentAfter(segment.number()))
-                .map(SegmentMetadata::baseOffset)
-                .orElse(OptionalLong.empty());
     }
 }

@@ -6,7 +6,6 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
-import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.plane.IndexedTimestamp;
@@ -296,7 +295,6 @@ final class TimestampSearch {
         private long peakMillis = -1;
 
         private long peakOffset;
-        private int peakEpoch;
 
         Scan(
                 TopicMetadata partition,
@@ -316,8 +314,9 @@ final class TimestampSearch {
             if (!request.isConnected()) {
                 result.completeExceptionally(Errors.REQUEST_TIMED_OUT.exception());
             } else if (next >= end || peakMillis >= wantedMillis) {
+                int epoch = LeaderEpochs.at(partition, peakOffset);
                 result.complete(
-                        Optional.of(new Found(peakOffset, peakMillis, peakEpoch))
+                        Optional.of(new Found(peakOffset, peakMillis, epoch))
                                 .filter(found -> peakMillis >= 0));
             } else {
                 read();
@@ -380,7 +379,6 @@ final class TimestampSearch {
             if (millis > peakMillis) {
                 peakMillis = millis;
                 peakOffset = topicOffset;
-                peakEpoch = Brokers.leaderEpoch(current);
             }
             next = topicOffset + 1;
             readBytes += stored.limit() - start + Long.BYTES;
