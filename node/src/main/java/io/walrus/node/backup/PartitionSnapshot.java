@@ -216,7 +216,14 @@ final class PartitionSnapshot {
                 .map(
                         known ->
                                 new ProducerCheckpoint(
-                                        known.getInteger("segment"), known.getString("base64")));
+                                        known.getInteger("segment"), known.getString("base64")))
+                .map(saved -> restoredBefore(lastSealed + 1, saved));
+    }
+
+    private static ProducerCheckpoint restoredBefore(int segment, ProducerCheckpoint saved) {
+        ProducerHistory history = ProducerHistoryFormat.decode(saved.bytes());
+        return ProducerCheckpoint.of(
+                saved.segment(), ProducerHistoryFormat.encode(history.restoredBefore(segment)));
     }
 
     /** Covers every segment but the open one, whether that is new or was empty in the backup. */

@@ -137,11 +137,15 @@ public record ProducerHistory(
         this(new TreeMap<>(producers), hasForgotten, lostSegment, unread);
     }
 
-    /** Returns what a topic's checkpoint remembers. */
+    /** Returns what a topic's checkpoint remembers, or what is known before its first one. */
     public static ProducerHistory checkpointOf(TopicMetadata topic) {
         return topic.producers()
                 .map(ProducerCheckpoint::bytes)
                 .map(ProducerHistoryFormat::decode)
+                .or(
+                        () ->
+                                topic.segmentAfterRestore()
+                                        .map(next -> NONE.restoredBefore(next.number())))
                 .orElse(NONE);
     }
 
@@ -215,6 +219,15 @@ public record ProducerHistory(
     public ProducerHistory withLost(int segment) {
         return new ProducerHistory(
                 producers, hasForgotten, Math.max(lostSegment, segment), unreadBut(segment));
+    }
+
+    /**
+     * Notes that the segments before this one came from a backup. Whatever the original topic
+     * stored afterwards is lost, so each producer may skip numbers until it has entries in a new
+     * segment.
+     */
+    public ProducerHistory restoredBefore(int segment) {
+        return withLost(segment);
     }
 
     /** Adds the producers of one segment. */

@@ -6,6 +6,7 @@ import io.walrus.node.kafka.api.KafkaRequest;
 import io.walrus.node.kafka.api.KafkaServices;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.InTransaction;
 import io.walrus.node.storage.ProducerSequence.Origin;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Retry;
@@ -185,7 +186,7 @@ final class Pipelines {
                             : services.scheduler().delay(GAP_PAUSE_MILLIS).thenApply(later -> gap);
             return waited.thenCompose(
                     outcome ->
-                            isGap(outcome)
+                            isGap(outcome) && !hasEpochPerTransaction(append)
                                     ? submitOnLoop(partition, append.from(Origin.KAFKA_OLDEST))
                                     : waited);
         }
@@ -233,6 +234,11 @@ final class Pipelines {
                         append.patient(),
                         (count, outcome) -> settled.complete(outcome));
         return settled;
+    }
+
+    /** Such a transaction starts at 0, so a gap means that the partition has lost a part of it. */
+    private static boolean hasEpochPerTransaction(AppendRequest append) {
+        return append.transaction() instanceof InTransaction.Sent sent && sent.joins();
     }
 
     private static boolean isGap(AppendResult outcome) {
