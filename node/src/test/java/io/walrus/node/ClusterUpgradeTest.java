@@ -40,7 +40,7 @@ final class ClusterUpgradeTest {
             assertThat(levelOf(two)).isEqualTo(FeatureLevel.OPERATIONS);
             assertThat(two.ask(ABORT)).startsWith("ERR UNSUPPORTED").contains("cluster upgrade");
             assertThat(two.cli("cluster health").succeeded().out())
-                    .contains("'walrus cluster upgrade' can raise it to 9");
+                    .contains("'walrus cluster upgrade' can raise it to " + FeatureLevel.NEWEST);
 
             two.cli("cluster upgrade --yes").succeeded();
 

@@ -34,7 +34,9 @@ final class VerdictTest {
     void possibleUpgradeIsReportedAndLeavesTheClusterHealthy() {
         Verdict verdict =
                 Verdict.of(
-                        List.of(supporting(1, 9, "rebalancing"), supporting(2, 8, "rebalancing")),
+                        List.of(
+                                supporting(1, FeatureLevel.NEWEST, "rebalancing"),
+                                supporting(2, 8, "rebalancing")),
                         ClusterMetadata.EMPTY,
                         0,
                         up -> List.of());
