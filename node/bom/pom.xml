@@ -42,6 +42,13 @@
         <version>${project.version}</version>
         <classifier>kafka</classifier>
       </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -55,6 +62,7 @@
           <updatePomFile>true</updatePomFile>
           <pomElements>
             <properties>remove</properties>
+            <dependencyManagement>interpolate</dependencyManagement>
           </pomElements>
         </configuration>
       </plugin>
