@@ -15,8 +15,8 @@ import java.util.Map;
  * The standard streams of the command line, and the properties of its terminal.
  *
  * @param in the input of {@code put TOPIC -} and of the prompt
- * @param out receives entries and JSON, byte for byte; it may be buffered, so commands flush it
- *     before they wait
+ * @param out receives entries and JSON, byte for byte unless it is a terminal; it may be buffered,
+ *     so commands flush it before they wait
  * @param err receives all other messages
  * @param inIsTerminal whether the input is a terminal, in which case the prompt offers line editing
  *     and history
@@ -44,6 +44,16 @@ public record CliStreams(
         Map<String, String> environment) {
 
     private static final int OUT_BYTES = 64 << 10;
+
+    /** Unlike {@code System.out}, this reports write errors, so that no entry is lost silently. */
+    private static final class ProcessOutput extends BufferedOutputStream {
+        private final boolean isTerminal;
+
+        ProcessOutput(boolean isTerminal) {
+            super(new FileOutputStream(FileDescriptor.out), OUT_BYTES);
+            this.isTerminal = isTerminal;
+        }
+    }
 
     /** Creates streams without environment variables. */
     public CliStreams(
@@ -105,8 +115,7 @@ public record CliStreams(
         boolean isColourRefused = !environment.getOrDefault("NO_COLOR", "").isEmpty();
         return new CliStreams(
                 System.in,
-                // Not System.out: it hides write errors, and a lost entry must be reported.
-                new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUT_BYTES),
+                new ProcessOutput(outIsTerminal),
                 System.err,
                 TerminalCheck.isTerminal(0) && outIsTerminal,
                 outIsTerminal && charsetOfArguments().equals(StandardCharsets.UTF_8),
@@ -116,6 +125,11 @@ public record CliStreams(
                 Path.of(System.getProperty("user.home"), ".walrus_history"),
                 addressIn(environment),
                 environment);
+    }
+
+    /** Whether the output is a terminal, in which case commands escape control characters. */
+    public boolean outIsTerminal() {
+        return outShowsBlocks || (out instanceof ProcessOutput own && own.isTerminal);
     }
 
     /** Returns the same streams with other environment variables, including {@code WALRUS_ADDR}. */

@@ -5,6 +5,7 @@ import io.walrus.cli.output.EntryField;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.Separator;
 import io.walrus.client.RecordEntry;
+import io.walrus.text.ControlCharacters;
 import java.util.HexFormat;
 import java.util.List;
 import picocli.CommandLine;
@@ -97,7 +98,12 @@ public final class OutputOptions {
         }
         Buffer line = Buffer.buffer();
         before.forEach(field -> line.appendString(field.textIn(entry)).appendString("\t"));
-        root.writeEntry(line.appendBuffer(value(entry.payload())), separator);
+        Buffer value = value(entry.payload());
+        if (!before.isEmpty() && root.streams().outIsTerminal()) {
+            // A line break in the value would look like another row.
+            value = Buffer.buffer(ControlCharacters.escape(value.toString()));
+        }
+        root.writeEntry(line.appendBuffer(value), separator);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.walrus.cli.output;
 
 import io.walrus.cli.CliStreams;
+import io.walrus.text.ControlCharacters;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
@@ -14,7 +15,11 @@ public final class Confirmation {
 
     /** Shows the consequence, and returns whether the user agrees. */
     public static boolean isGiven(CliStreams streams, String consequence) {
-        streams.err().print(consequence + System.lineSeparator() + "Continue? [y/N] ");
+        streams.err()
+                .print(
+                        ControlCharacters.escapeKeepingLines(consequence)
+                                + System.lineSeparator()
+                                + "Continue? [y/N] ");
         streams.err().flush();
         return Set.of("y", "yes").contains(readLine(streams.in()).strip().toLowerCase(Locale.ROOT));
     }

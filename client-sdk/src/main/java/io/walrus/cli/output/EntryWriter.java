@@ -1,9 +1,14 @@
 package io.walrus.cli.output;
 
 import io.walrus.cli.CliStreams;
+import io.walrus.text.ControlCharacters;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 
-/** Where a command writes: data to standard output, byte for byte, and notes to standard error. */
+/**
+ * Where a command writes: data to standard output, and notes to standard error. Data is written
+ * byte for byte, except that a terminal gets control characters as escapes.
+ */
 public final class EntryWriter {
 
     private final CliStreams streams;
@@ -20,7 +25,16 @@ public final class EntryWriter {
     /** Writes some bytes and what ends them; the caller flushes. */
     public void write(byte[] bytes, int start, Separator end) {
         try {
-            streams.out().write(bytes, start, bytes.length - start);
+            if (streams.outIsTerminal()) {
+                String text =
+                        new String(bytes, start, bytes.length - start, StandardCharsets.UTF_8);
+                streams.out()
+                        .write(
+                                ControlCharacters.escapeKeepingLines(text)
+                                        .getBytes(StandardCharsets.UTF_8));
+            } else {
+                streams.out().write(bytes, start, bytes.length - start);
+            }
             end.writeTo(streams.out());
         } catch (IOException failure) {
             throw CliFailure.ofOutput(failure);
@@ -37,7 +51,7 @@ public final class EntryWriter {
 
     /** Says something that is no data. */
     public void note(String text) {
-        streams.err().println(text);
+        streams.err().println(ControlCharacters.escapeKeepingLines(text));
     }
 
     /** Formats a number of entries for a message, such as "1 entry" or "1,000 entries". */

@@ -1,5 +1,6 @@
 package io.walrus.cli.output;
 
+import io.walrus.text.ControlCharacters;
 import java.io.PrintWriter;
 import java.util.List;
 import picocli.CommandLine;
@@ -59,8 +60,9 @@ public final class FailurePrinter
     /** The line that reports the failure of a command, such as {@code walrus put}. */
     public static String line(String command, String message) {
         return "walrus: "
-                + FailureWording.withoutTokens(FailureWording.naming(command, message))
-                        .replace('\n', ' ');
+                + ControlCharacters.escape(
+                        FailureWording.withoutTokens(FailureWording.naming(command, message))
+                                .replace('\n', ' '));
     }
 
     private static String reason(CommandLine.ParameterException failure) {

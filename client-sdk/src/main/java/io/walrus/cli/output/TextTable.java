@@ -3,6 +3,7 @@ package io.walrus.cli.output;
 import com.github.freva.asciitable.AsciiTable;
 import com.github.freva.asciitable.Column;
 import com.github.freva.asciitable.HorizontalAlign;
+import io.walrus.text.ControlCharacters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -32,7 +33,7 @@ public final class TextTable {
     public TextTable row(Object... cells) {
         String[] texts = new String[cells.length];
         for (int i = 0; i < cells.length; i++) {
-            texts[i] = cells[i] == null ? "-" : cells[i].toString();
+            texts[i] = cells[i] == null ? "-" : ControlCharacters.escape(cells[i].toString());
         }
         rows.add(texts);
         return this;

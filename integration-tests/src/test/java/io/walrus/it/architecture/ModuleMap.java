@@ -51,7 +51,7 @@ final class ModuleMap {
             client.micrometer       : client protocol
             cli                     :
             cli.load                : client protocol
-            cli.output              : cli client protocol
+            cli.output              : cli client protocol text
             cli.input               : cli.output protocol text
             cli.connection          : cli cli.input cli.output client protocol text
             cli.command             : cli cli.connection cli.input cli.output client protocol text
@@ -72,9 +72,9 @@ final class ModuleMap {
 
             node.tls                : text
             node.access             : protocol text
-            node.task               : protocol wal.time
+            node.task               : protocol text wal.time
             node.demo               : client protocol
-            node.logging            : node.task
+            node.logging            : node.task text
             node.options            : metadata text wal
             node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node.storage            : metadata metadata.lease node.task protocol wal

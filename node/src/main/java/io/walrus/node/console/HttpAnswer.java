@@ -5,6 +5,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
+import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
@@ -15,7 +16,7 @@ import java.util.OptionalLong;
  */
 final class HttpAnswer {
 
-    private static final System.Logger LOG = System.getLogger(HttpAnswer.class.getName());
+    private static final System.Logger LOG = EscapingLogger.named(HttpAnswer.class.getName());
 
     /** Health checks and errors are smaller than this, and are always sent. */
     private static final int SMALL_BYTES_MAX = 4 << 10;

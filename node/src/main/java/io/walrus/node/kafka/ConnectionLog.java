@@ -1,5 +1,6 @@
 package io.walrus.node.kafka;
 
+import io.walrus.node.task.EscapingLogger;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -11,7 +12,7 @@ import java.util.function.LongSupplier;
  */
 final class ConnectionLog {
 
-    private static final System.Logger LOG = System.getLogger(ConnectionLog.class.getName());
+    private static final System.Logger LOG = EscapingLogger.named(ConnectionLog.class.getName());
     private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int REASONS_MAX = 30;
 

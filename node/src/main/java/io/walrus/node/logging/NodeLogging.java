@@ -3,21 +3,24 @@ package io.walrus.node.logging;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 import io.walrus.node.task.OutOfMemory;
+import io.walrus.text.ControlCharacters;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 
 /** Sends the log of the process to a file, or its warnings to standard error. */
@@ -97,15 +100,33 @@ public final class NodeLogging {
         root.setLevel(ours);
         context.getLogger(RAFT_LIBRARY).setLevel(raft);
         WARN_OF_LATE_CONNECTIONS.forEach(name -> context.getLogger(name).setLevel(Level.ERROR));
-        var encoder = new PatternLayoutEncoder();
+        var layout = new EscapingLayout();
+        layout.setContext(context);
+        layout.setPattern(PATTERN);
+        layout.start();
+        var encoder = new LayoutWrappingEncoder<ILoggingEvent>();
         encoder.setContext(context);
-        encoder.setPattern(PATTERN);
+        encoder.setLayout(layout);
         encoder.start();
         appender.setContext(context);
         appender.setEncoder(encoder);
         appender.addFilter(new MutedMessages());
         appender.start();
         root.addAppender(appender);
+    }
+
+    /**
+     * Libraries and exceptions may quote a client. Only the first line of an event starts at the
+     * margin, so that no text can pass for another event.
+     */
+    private static final class EscapingLayout extends PatternLayout {
+        private static final Pattern UNINDENTED_LINE = Pattern.compile("\n(?=[^\t])");
+
+        @Override
+        public String doLayout(ILoggingEvent event) {
+            String text = ControlCharacters.escapeKeepingLines(super.doLayout(event));
+            return UNINDENTED_LINE.matcher(text).replaceAll("\n  ");
+        }
     }
 
     private static final class MutedMessages extends Filter<ILoggingEvent> {

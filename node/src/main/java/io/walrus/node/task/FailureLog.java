@@ -9,7 +9,7 @@ import java.util.function.Supplier;
  */
 public final class FailureLog {
 
-    private static final System.Logger LOG = System.getLogger(FailureLog.class.getName());
+    private static final System.Logger LOG = EscapingLogger.named(FailureLog.class.getName());
 
     private final Supplier<String> operation;
     private final AtomicInteger failures = new AtomicInteger();
