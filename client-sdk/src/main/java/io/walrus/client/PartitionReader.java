@@ -7,6 +7,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -41,6 +42,11 @@ final class PartitionReader {
 
     private boolean isAtEnd;
     private boolean hasRead;
+
+    /** The topic offset and the append time of the last entry that was read. */
+    private long lastOffset = StoredRecord.NO_OFFSET;
+
+    private long lastMillis;
 
     /** The number of entries that were read, but whose handler has not returned yet. */
     private long unhandled;
@@ -94,15 +100,37 @@ final class PartitionReader {
                             isAtEnd = batch.next().equals(from);
                             isWaiting |= isAtEnd;
                             hasRead = true;
-                            unhandled += batch.entries().size();
+                            List<Entry> entries = withoutRepeated(batch.entries());
+                            unhandled += entries.size();
                             if (found.endsWithHoles(from)) {
                                 afterHoles = batch.next();
                             } else if (!batch.entries().isEmpty()) {
                                 afterHoles = null;
                             }
                             passHoles();
-                            return batch.entries();
+                            return entries;
                         });
+    }
+
+    /** After compaction has renumbered places, the next place may name an earlier entry. */
+    private List<Entry> withoutRepeated(List<Entry> entries) {
+        int first = 0;
+        while (first < entries.size() && isRepeated(entries.get(first).stored())) {
+            first++;
+        }
+        if (first < entries.size()) {
+            StoredRecord last = entries.get(entries.size() - 1).stored();
+            lastOffset = last.topicOffset();
+            lastMillis = last.appendedMillis();
+        }
+        return first == 0 ? entries : entries.subList(first, entries.size());
+    }
+
+    /** A newer entry can have the offset of one that was lost before it was synced. */
+    private boolean isRepeated(StoredRecord entry) {
+        return entry.topicOffset() != StoredRecord.NO_OFFSET
+                && entry.topicOffset() <= lastOffset
+                && entry.appendedMillis() <= lastMillis;
     }
 
     /** If the batch starts after the requested place, entries in between may have been removed. */

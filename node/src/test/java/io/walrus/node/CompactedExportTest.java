@@ -109,6 +109,45 @@ final class CompactedExportTest {
         }
     }
 
+    @Test
+    void exportResumesByTopicOffsetIfItsLastPlaceNamesAnotherEntry() throws IOException {
+        Path file = dir.resolve("t.jsonl");
+        try (var one = new BackupCluster(dir.resolve("node"), 1)) {
+            one.cli(FORGETFUL).succeeded();
+            put(one, "a 0", "a 1", "b 1");
+            one.run("PUT t plain");
+            compact(one, 3);
+            one.cli("topic export t " + file).succeeded();
+            Files.writeString(file, Files.readString(file).replace("\"offset\":3", "\"offset\":0"));
+            put(one, "c 1");
+
+            assertThat(one.cli("topic export t " + file).succeeded().err())
+                    .contains("Exported 1 entry");
+        }
+    }
+
+    @Test
+    void readerRepeatsNothingIfItsNextPlaceNamesAnEarlierEntry() throws IOException {
+        try (var one = new BackupCluster(dir.resolve("node"), 1)) {
+            one.cli(FORGETFUL).succeeded();
+            put(one, "a 1", "b 2");
+            var reads = new AtomicInteger();
+
+            CliResult tail =
+                    one.cli(
+                            "tail t --from beginning",
+                            request -> {
+                                if (!request.contains("READX") || reads.incrementAndGet() != 2) {
+                                    return request;
+                                }
+                                put(one, "c 3");
+                                return request.replaceFirst("(READX \\S+ 1) 2", "$1 0");
+                            });
+
+            assertThat(tail.rows()).containsExactly("1", "2", "3");
+        }
+    }
+
     private static void put(BackupCluster cluster, String... records) {
         for (String record : records) {
             cluster.cli("put t --record-key " + record).succeeded();

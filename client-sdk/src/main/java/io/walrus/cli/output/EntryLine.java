@@ -71,7 +71,7 @@ public record EntryLine(
         return write(!isFormatOne());
     }
 
-    /** The line that the reading commands print, which also has the offset of a plain entry. */
+    /** Like {@link #write()}, but also has the topic offset of a plain entry. */
     public Buffer writeWithOffset() {
         return write(true);
     }

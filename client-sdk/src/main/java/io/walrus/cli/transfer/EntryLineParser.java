@@ -89,6 +89,7 @@ final class EntryLineParser {
     private String otherFields = "";
     private long segment = -1;
     private long offset = -1;
+    private long topicOffset = StoredRecord.NO_OFFSET;
     private @Nullable Instant time;
     private @Nullable Buffer payload;
     private @Nullable String key;
@@ -208,7 +209,7 @@ final class EntryLineParser {
                 attributes.withValue(
                         key == null || payload == null ? payload : withKey(key, payload)),
                 partition,
-                StoredRecord.NO_OFFSET);
+                topicOffset);
     }
 
     private void readField(JsonToken value) throws IOException {
@@ -223,7 +224,8 @@ final class EntryLineParser {
             return;
         }
         switch (field) {
-            case EntryLine.FORMAT, "topic_offset" -> {}
+            case EntryLine.FORMAT -> {}
+            case "topic_offset" -> topicOffset = Math.max(StoredRecord.NO_OFFSET, number(value));
             case "not_before" -> attributes = attributes.withNotBefore(exactTime());
             case "timestamp" -> readTimestamp();
             case "segment" -> segment = number(value);

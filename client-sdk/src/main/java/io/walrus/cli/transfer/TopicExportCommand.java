@@ -8,6 +8,7 @@ import io.walrus.cli.connection.OpenTransaction;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.EntryWriter;
@@ -18,7 +19,9 @@ import io.walrus.client.TopicReader;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -202,6 +205,9 @@ public final class TopicExportCommand implements Runnable {
             String name = state.getKey();
             long topicId = TopicPartitions.idIn(state.getValue());
             EntryLine last = unmatched.remove(Partition.of(name).index());
+            if (last != null && !TopicStates.compactedSegments(state.getValue()).isEmpty()) {
+                last = relocated(connection, name, last);
+            }
             Place start =
                     last == null
                             ? start(connection, name, from)
@@ -232,6 +238,27 @@ public final class TopicExportCommand implements Runnable {
                             .formatted(file, unmatched.firstKey(), partitions.name()));
         }
         return ranges;
+    }
+
+    /** Gives a line the place that its topic offset has now, since compaction renumbers places. */
+    private static EntryLine relocated(ServerConnection connection, String name, EntryLine line) {
+        if (line.topicOffset() == StoredRecord.NO_OFFSET) {
+            return line;
+        }
+        var locate = new RecordCommand.Locate(name, line.topicOffset());
+        Reply reply = connection.retry(() -> connection.client().send(locate));
+        if (reply instanceof Reply.Err err && err.code().mayRetry()) {
+            throw ServerConnection.refused(err);
+        }
+        // The check of the line explains an offset that the topic does not have.
+        return reply instanceof Reply.Place now
+                ? new EntryLine(
+                        new Place(now.segment(), now.offset()),
+                        line.time(),
+                        line.record(),
+                        line.partition(),
+                        line.topicOffset())
+                : line;
     }
 
     private Place stableEnd(ServerConnection connection, String name, JsonObject state) {
@@ -352,6 +379,7 @@ public final class TopicExportCommand implements Runnable {
         var hasMissed = new AtomicBoolean();
         reader.missedHandler(missed -> hasMissed.set(true));
         Integer partition = TopicPartitions.numberIn(range.name());
+        boolean mayBeRenumbered = range.tombstones().applies();
         long count = 0;
         try (var entries = new EntryQueue(reader)) {
             Optional<Entry> next = entries.take();
@@ -362,7 +390,7 @@ public final class TopicExportCommand implements Runnable {
             for (; next.isPresent(); next = entries.take(), count++) {
                 EntryLine line = EntryLine.of(next.get().place(), next.get().stored(), partition);
                 hasTimes &= line.time() != null;
-                out.write(line.write().getBytes());
+                out.write((mayBeRenumbered ? line.writeWithOffset() : line.write()).getBytes());
                 out.write('\n');
             }
         }
