@@ -8,7 +8,6 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -158,11 +157,7 @@ final class BatchSource {
             return client.locate(topic, options.getStartOffset().getAsLong());
         }
         return options.getStartTime()
-                .map(
-                        time ->
-                                time.equals(Instant.MAX)
-                                        ? client.end(topic)
-                                        : client.placeAt(topic, time))
+                .map(time -> client.placeAt(topic, time))
                 .orElseGet(
                         () ->
                                 Future.succeededFuture(

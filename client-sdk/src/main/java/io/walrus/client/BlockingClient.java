@@ -196,6 +196,11 @@ public final class BlockingClient {
         return await(() -> client.end(topic));
     }
 
+    /** Returns the place of the last stable offset. See {@link WalrusClient#stableEnd}. */
+    public Place stableEnd(String topic) {
+        return await(() -> client.stableEnd(topic));
+    }
+
     /** Returns the place of a named cursor. See {@link WalrusClient#cursor}. */
     public Place cursor(String topic, String name) {
         return await(() -> client.cursor(topic, name));

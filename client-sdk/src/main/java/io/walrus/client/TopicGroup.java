@@ -137,7 +137,7 @@ public final class TopicGroup {
     }
 
     private Future<Void> createAtEnd(TopicGroupOptions options) {
-        return client.end(topic)
+        return client.stableEnd(topic)
                 .compose(
                         end -> create(new TopicGroupOptions(options).setStart(end)),
                         failure ->

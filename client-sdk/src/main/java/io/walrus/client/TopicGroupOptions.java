@@ -99,7 +99,8 @@ public final class TopicGroupOptions {
     }
 
     /**
-     * Starts a new group at the end of each partition, so that it delivers only later entries. This
+     * Starts a new group at the end of each partition, so that it delivers only later entries. If a
+     * transaction is open, it starts at the {@linkplain WalrusClient#stableEnd stable end}. This
      * method and {@link #setStart} override each other.
      */
     public TopicGroupOptions setStartAtEnd() {

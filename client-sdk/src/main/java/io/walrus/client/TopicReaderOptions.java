@@ -160,7 +160,8 @@ public final class TopicReaderOptions {
 
     /**
      * Starts the reader at the end of the topic, so that it receives only the entries that are
-     * appended after its first request.
+     * appended after its first request. If a transaction is open, it starts at the {@linkplain
+     * WalrusClient#stableEnd stable end}.
      */
     public TopicReaderOptions setStartAtEnd() {
         return setStartTime(Instant.MAX);

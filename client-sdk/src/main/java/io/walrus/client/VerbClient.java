@@ -451,12 +451,14 @@ final class VerbClient implements WalrusClient {
         long seconds = time.getEpochSecond();
         return seconds < 0
                 ? 0
-                : seconds >= Long.MAX_VALUE / 1_000 ? Long.MAX_VALUE : time.toEpochMilli();
+                : seconds >= Long.MAX_VALUE / 1_000
+                        ? Command.PlaceAt.STABLE_END
+                        : time.toEpochMilli();
     }
 
     @Override
     public Future<Place> end(String topic) {
-        return call(new Command.PlaceAt(topic, Long.MAX_VALUE), VerbClient::place);
+        return call(new Command.PlaceAt(topic, Command.PlaceAt.END), VerbClient::place);
     }
 
     @Override

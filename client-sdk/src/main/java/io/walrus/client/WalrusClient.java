@@ -414,12 +414,24 @@ public interface WalrusClient {
     /**
      * Returns the place of the first entry that was appended at or after the given time, or the end
      * of the topic if there is none. An entry's time comes from the clock of the node that appended
-     * it.
+     * it. The result is never after the {@link #stableEnd}.
      */
     Future<Place> placeAt(String topic, Instant time);
 
-    /** Returns the current end of the topic, which is the place after its last entry. */
+    /**
+     * Returns the current end of the topic, which is the place after its last entry. To start a
+     * reader, a cursor or a group there, use {@link #stableEnd}.
+     */
     Future<Place> end(String topic);
+
+    /**
+     * Returns the place of the last stable offset: the first record of the oldest open transaction,
+     * or else the end of the topic. A reader that starts there gets all records of the open
+     * transactions that commit.
+     */
+    default Future<Place> stableEnd(String topic) {
+        return placeAt(topic, Instant.ofEpochMilli(Command.PlaceAt.STABLE_END));
+    }
 
     /** Returns the names of all topics. */
     Future<List<String>> topics();

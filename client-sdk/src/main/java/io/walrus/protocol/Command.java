@@ -522,12 +522,19 @@ public sealed interface Command extends Request {
      * topic if there is none.
      *
      * <p>Given-up segments are skipped. If the entry may be in a missing segment, the reply is the
-     * start of that segment.
+     * start of that segment. Unless the time is {@link #END}, the reply is never after the first
+     * record of an open transaction.
      *
      * @param epochMillis the time in milliseconds since 1970, according to the clock of the node
      *     that appended the entry
      */
     record PlaceAt(String topic, long epochMillis) implements OnTopic {
+        /** The time that asks for the end of the topic, even within an open transaction. */
+        public static final long END = Long.MAX_VALUE;
+
+        /** The time that asks for the last stable offset. */
+        public static final long STABLE_END = END - 1;
+
         public PlaceAt {
             TopicName.check(topic);
             Range.epochMillis(epochMillis);

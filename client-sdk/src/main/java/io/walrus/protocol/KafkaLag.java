@@ -35,6 +35,11 @@ public record KafkaLag(String group, String topic, List<Position> positions) {
             return new Position(
                     partition, committed, OptionalLong.of(known.end()), OptionalLong.of(lag));
         }
+
+        /** Returns this position with a lag that leaves out more holes. */
+        public Position withLag(long counted) {
+            return new Position(partition, committed, end, OptionalLong.of(counted));
+        }
     }
 
     public KafkaLag {

@@ -51,5 +51,16 @@ final class OffsetVerbs {
                     in -> new RecordCommand.Trim(in.name(), in.number()),
                     (trim, out) -> out.number(trim.topicOffset()));
 
+    static final VerbRow<RecordCommand.Count> COUNT =
+            new VerbRow<>(
+                    RecordCommand.Count.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.ANY_ON_TOPIC,
+                    ReplyForm.JSON,
+                    "COUNT <topic> <fromOffset> <toOffset>",
+                    in -> new RecordCommand.Count(in.name(), in.number(), in.number()),
+                    (count, out) -> out.number(count.from()).number(count.to()));
+
     private OffsetVerbs() {}
 }

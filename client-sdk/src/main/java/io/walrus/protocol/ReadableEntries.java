@@ -8,8 +8,9 @@ import java.util.List;
  *
  * <p>A reader's lag is the number of entries at or after its position. Entries that were removed,
  * trimmed, compacted or given up do not count, because the reader will never receive them. Within a
- * compacted segment, the lag is an upper bound. A reader without a position is at the start.
- * Instances are immutable.
+ * compacted segment, and in a partition with transactions, the lag here is an upper bound, which
+ * {@link RecordCommand.Count} improves. A reader without a position is at the start. Instances are
+ * immutable.
  */
 public final class ReadableEntries {
 
@@ -87,6 +88,11 @@ public final class ReadableEntries {
                 .sum();
     }
 
+    /** Returns the topic offset of the oldest retained entry. */
+    public long start() {
+        return start;
+    }
+
     /** Returns the topic offset that the next entry will get. */
     public long end() {
         return end;
@@ -114,6 +120,11 @@ public final class ReadableEntries {
 
     /** Returns the lag of a reader whose next entry is at an offset in a segment. */
     public long lagAt(int segmentNumber, long offset) {
+        return lagAt(topicOffsetOf(segmentNumber, offset));
+    }
+
+    /** Returns the topic offset at which a reader continues from an offset in a segment. */
+    public long topicOffsetOf(int segmentNumber, long offset) {
         long topicOffset = base;
         for (Segment segment : segments) {
             if (segment.number() < segmentNumber) {
@@ -122,6 +133,6 @@ public final class ReadableEntries {
                 topicOffset += Math.max(0, Math.min(offset, segment.count()) - segment.first());
             }
         }
-        return lagAt(topicOffset);
+        return topicOffset;
     }
 }

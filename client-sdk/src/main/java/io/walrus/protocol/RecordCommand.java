@@ -104,6 +104,18 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
+    /**
+     * Counts the {@code entries} that remain among the topic offsets {@code [from, to)}, without
+     * the holes. If {@code exact} is false in the JSON reply, the number is an upper bound.
+     */
+    record Count(String topic, long from, long to) implements RecordCommand {
+        public Count {
+            TopicName.check(topic);
+            Range.offset(from);
+            Range.offset(to);
+        }
+    }
+
     /** Deletes a named cursor, if it exists, in one partition or in all partitions of a topic. */
     record DeleteCursor(String topic, String name) implements RecordCommand {
         public DeleteCursor {

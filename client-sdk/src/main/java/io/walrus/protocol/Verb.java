@@ -418,6 +418,7 @@ public enum Verb {
     OFFSETOF(OffsetVerbs.OFFSETOF),
     OFFSETS(OffsetVerbs.OFFSETS),
     TRIM(OffsetVerbs.TRIM),
+    COUNT(OffsetVerbs.COUNT),
     PARTS(PartitionVerbs.PARTS),
     COMMITS(KafkaVerbs.COMMITS),
     SHARED(CursorVerbs.SHARED),

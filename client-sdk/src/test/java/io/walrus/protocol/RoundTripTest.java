@@ -217,6 +217,7 @@ class RoundTripTest {
                                         name,
                                         Map.of("cleanup.policy", "compact", "segment.ms", ""))),
                 topic.map(UsageCommand::new),
+                topic.map(name -> new RecordCommand.Count(name, 3, Long.MAX_VALUE)),
                 Combinators.combine(
                                 topic,
                                 Arbitraries.of("id", "a b+é%/\n"),

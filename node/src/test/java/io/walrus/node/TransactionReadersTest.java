@@ -4,8 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.Place;
+import io.walrus.client.TopicGroupOptions;
+import io.walrus.client.WalrusClient;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -175,10 +180,65 @@ final class TransactionReadersTest {
         RawTransaction open = begin(topic).append(topic, "first");
 
         assertThat(cli("topic purge --yes " + topic).succeeded().err())
-                .contains("open transaction", "at most 7 entries before offset 7");
+                .contains("open transaction", "removed 3 entries before offset 7");
 
         open.append(topic, "second").end(true);
         assertThat(cli("tail " + topic).rows()).containsExactly("first", "second");
+    }
+
+    @Test
+    void everythingThatStartsAtTheEndGetsAllOfAnOpenTransaction() {
+        String topic = fill("end", Tail.MARKER);
+        RawTransaction open = begin(topic).append(topic, "debit");
+        WalrusClient client = cluster.nodes.node(1).client();
+        cli("group create " + topic + " created --from end").succeeded();
+        cli("group create " + topic + " moved").succeeded();
+        cli("group move " + topic + " moved end --yes").succeeded();
+        NodeFixture.await(
+                client.group(topic, "java").create(new TopicGroupOptions().setStartAtEnd()));
+        cli("cursor commit " + topic + " named end").succeeded();
+        cli("cursor skip " + topic + " end").succeeded();
+        assertThat(NodeFixture.await(client.placeAt(topic, Instant.MAX)))
+                .isEqualTo(new Place(1, 7));
+        assertThat(NodeFixture.await(client.end(topic))).isEqualTo(new Place(1, 8));
+
+        open.append(topic, "credit").end(true);
+
+        for (String group : List.of("created", "moved", "java")) {
+            assertThat(cli("group take " + topic + " " + group + " -n 2 --wait 5s").rows())
+                    .containsExactly("debit", "credit");
+        }
+        assertThat(cli("get -n 9 " + topic).rows()).containsExactly("debit", "credit");
+        assertThat(NodeFixture.await(client.cursor(topic, "named"))).isEqualTo(new Place(1, 7));
+    }
+
+    @Test
+    void holesCountNeitherAsLagNorAsEntries() {
+        String topic = fill("lag", Tail.ABORTED);
+        cluster.run(
+                "COMMIT " + topic + " done 1 6",
+                "COMMIT " + topic + " late 1 1",
+                "GROUPSET " + topic + " g 1 1 0 dead");
+
+        // A count that takes too long is replaced with an upper bound.
+        await().atMost(Duration.ofSeconds(25))
+                .untilAsserted(
+                        () -> {
+                            assertThat(cli("cursor list " + topic).rows())
+                                    .contains("done 1 6 0", "late 1 1 2");
+                            assertThat(cli("topic list").out())
+                                    .containsPattern(topic + " +1 +\\d +3 ");
+                            assertThat(cluster.page("topic?topic=" + topic).getLong("entries"))
+                                    .isEqualTo(3);
+                            assertThat(cluster.page("cursors?topic=" + topic).getJsonArray("rows"))
+                                    .map(row -> ((JsonObject) row).getInteger("lag"))
+                                    .containsExactly(0, 2, 3);
+                            assertThat(
+                                            cluster.page("group?group=g&topic=" + topic)
+                                                    .getJsonObject("summary")
+                                                    .getLong("waiting"))
+                                    .isEqualTo(2);
+                        });
     }
 
     /** Commits a, b and c at the offsets 0, 1 and 5. The tail starts at offset 7. */

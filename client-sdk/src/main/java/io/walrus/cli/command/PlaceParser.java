@@ -139,7 +139,7 @@ public final class PlaceParser {
         if (topicOffset != null) {
             return ServerConnection.await(client.locate(topic, topicOffset));
         }
-        return isEnd() ? ServerConnection.await(client.end(topic)) : named;
+        return isEnd() ? ServerConnection.await(client.stableEnd(topic)) : named;
     }
 
     /** The topic offset of the place in one partition, whose STATE is given. */

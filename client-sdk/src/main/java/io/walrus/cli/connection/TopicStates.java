@@ -40,6 +40,8 @@ public final class TopicStates {
     private static final int PIPELINED_MAX = 64;
     private static final String OPEN_ENTRIES = "open_segment_entries";
 
+    private static final String COUNTED_ENTRIES = "counted_entries";
+
     private TopicStates() {}
 
     /** The names of all topics, in the server's order. */
@@ -169,6 +171,26 @@ public final class TopicStates {
                 });
     }
 
+    /** Asks for everything that {@link #entries} needs besides the STATE. */
+    public static void addEntries(ServerConnection connection, Map<String, JsonObject> states) {
+        addOpenEntries(connection, states);
+        pipelined(
+                states.entrySet().stream()
+                        .filter(
+                                one ->
+                                        hasHoles(one.getValue())
+                                                && one.getValue().containsKey(OPEN_ENTRIES))
+                        .toList(),
+                one -> count(connection, one.getKey(), one.getValue()),
+                (one, count) -> one.getValue().put(COUNTED_ENTRIES, count.entries()));
+    }
+
+    private static Future<EntryCount> count(
+            ServerConnection connection, String name, JsonObject state) {
+        var end = new Place(state.getInteger("current_segment"), state.getLong(OPEN_ENTRIES));
+        return EntryCount.of(connection.client(), name, state, readable(state, end), 0);
+    }
+
     /** Puts the reply to USAGE into the state of each partition whose node knows that request. */
     public static void addUsage(ServerConnection connection, Map<String, JsonObject> states) {
         pipelined(
@@ -196,13 +218,12 @@ public final class TopicStates {
     public static String entries(Collection<JsonObject> states) {
         long entries = 0;
         for (JsonObject state : states) {
-            entries +=
-                    Math.max(
-                            0,
-                            sealedEntries(state)
-                                    + state.getLong(OPEN_ENTRIES, 0L)
-                                    - trimmed(state)
-                                    - readable(state, start(state)).holes());
+            long atMost =
+                    sealedEntries(state)
+                            + state.getLong(OPEN_ENTRIES, 0L)
+                            - trimmed(state)
+                            - readable(state, start(state)).holes();
+            entries += state.getLong(COUNTED_ENTRIES, Math.max(0, atMost));
         }
         return entries
                 + (states.stream().allMatch(state -> state.containsKey(OPEN_ENTRIES)) ? "" : "+");
@@ -246,6 +267,11 @@ public final class TopicStates {
     /** Whether a partition has had transactions, so that not every offset holds an entry. */
     public static boolean hasMarkers(JsonObject state) {
         return state.getBoolean("has_markers", false);
+    }
+
+    /** Whether transactions or compaction have left offsets without an entry. */
+    public static boolean hasHoles(JsonObject state) {
+        return hasMarkers(state) || !compactedSegments(state).isEmpty();
     }
 
     /** Returns what compaction has left of each segment that it rewrote, by segment number. */

@@ -3,15 +3,18 @@ package io.walrus.cli.cursor;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.EntryCount;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicEnd;
 import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -81,40 +84,41 @@ final class CursorListCommand implements Runnable {
             committed.put(partition, places);
             places.fieldNames().forEach(cursor -> cursors.put(cursor, new ArrayList<>()));
         }
-        if (!cursors.isEmpty()) {
-            TopicEnd.ofEach(connection, partitions)
-                    .forEach(
-                            (partition, end) ->
-                                    cursors.forEach(
-                                            (cursor, places) -> {
-                                                var start =
-                                                        new JsonObject()
-                                                                .put(
-                                                                        "segment",
-                                                                        end.start().segment())
-                                                                .put(
-                                                                        "offset",
-                                                                        end.start().offset());
-                                                JsonObject at =
-                                                        withBehind(
-                                                                committed
-                                                                        .get(partition)
-                                                                        .getJsonObject(
-                                                                                cursor, start),
-                                                                end);
-                                                places.add(
-                                                        partitions.isSeveral()
-                                                                ? at.put(PARTITION, places.size())
-                                                                : at);
-                                            }));
+        if (cursors.isEmpty()) {
+            return cursors;
+        }
+        for (var each : TopicEnd.ofEach(connection, partitions).entrySet()) {
+            TopicEnd end = each.getValue();
+            var start =
+                    JsonObject.of("segment", end.start().segment(), "offset", end.start().offset());
+            cursors.forEach(
+                    (cursor, places) -> {
+                        JsonObject at =
+                                withBehind(
+                                        connection,
+                                        each.getKey(),
+                                        committed
+                                                .get(each.getKey())
+                                                .getJsonObject(cursor, start.copy()),
+                                        end);
+                        places.add(partitions.isSeveral() ? at.put(PARTITION, places.size()) : at);
+                    });
         }
         return cursors;
     }
 
     /** Adds how many entries lie between a cursor and the end of its partition. */
-    private static JsonObject withBehind(JsonObject at, TopicEnd end) {
+    private static JsonObject withBehind(
+            ServerConnection connection, String partition, JsonObject at, TopicEnd end) {
         var place = new Place(at.getInteger("segment"), at.getLong("offset"));
-        at.put(BEHIND, end.entriesFrom(place));
+        ReadableEntries range = TopicStates.readable(end.state(), end.place());
+        long from = range.topicOffsetOf(place.segment(), place.offset());
+        at.put(
+                BEHIND,
+                ServerConnection.await(
+                                EntryCount.of(
+                                        connection.client(), partition, end.state(), range, from))
+                        .entries());
         long missed = end.removedFrom(place);
         return missed > 0 ? at.put(MISSED, missed) : at;
     }

@@ -19,8 +19,7 @@ record LastEntries(Place start, long count) {
 
     /** Finds at least the wanted number of entries, unless the partition has fewer. */
     static LastEntries find(ServerConnection connection, String name, TopicEnd end, long wanted) {
-        if (TopicStates.compactedSegments(end.state()).isEmpty()
-                && !TopicStates.hasMarkers(end.state())) {
+        if (!TopicStates.hasHoles(end.state())) {
             Place start = end.back(wanted);
             return new LastEntries(start, end.entriesFrom(start));
         }

@@ -10,6 +10,7 @@ import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicEnd;
 import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.input.Limits;
 import io.walrus.client.Entry;
@@ -160,10 +161,15 @@ public final class TailCommand implements Runnable {
 
     /** Entries after the start of an open transaction cannot be counted yet. */
     private TopicEnd stable(ServerConnection connection, String name, TopicEnd end) {
-        Optional<OpenTransaction> open = OpenTransaction.in(connection, name, end.state());
-        open.filter(found -> !isFollowing).ifPresent(found -> root.note(found.note()));
-        return open.map(found -> new TopicEnd(found.limit(connection, end.place()), end.state()))
-                .orElse(end);
+        if (!TopicStates.hasMarkers(end.state())) {
+            return end;
+        }
+        Place stable = connection.retry(() -> connection.client().stableEnd(name));
+        if (!isFollowing) {
+            OpenTransaction.in(connection, name, end.state())
+                    .ifPresent(open -> root.note(open.note()));
+        }
+        return new TopicEnd(stable, end.state());
     }
 
     private long last() {
@@ -184,10 +190,7 @@ public final class TailCommand implements Runnable {
         long candidates = 0;
         for (Map.Entry<String, TopicEnd> each :
                 TopicEnd.ofEach(connection, partitions).entrySet()) {
-            TopicEnd end =
-                    word != null && word.isEnd()
-                            ? each.getValue()
-                            : stable(connection, each.getKey(), each.getValue());
+            TopicEnd end = stable(connection, each.getKey(), each.getValue());
             Place start;
             if (word == null) {
                 LastEntries found = LastEntries.find(connection, each.getKey(), end, last());

@@ -1,7 +1,9 @@
 package io.walrus.cli.group;
 
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.connection.EntryCount;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
@@ -27,6 +29,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Kafka consumer groups that read a topic, in the order of their names.
@@ -44,6 +47,9 @@ public record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
     /** The refusals that only mean that there are no Kafka groups to show. */
     private static final Set<ErrorCode> NOT_OFFERED =
             Set.of(ErrorCode.NO_COMMAND, ErrorCode.UNSUPPORTED, ErrorCode.FORBIDDEN);
+
+    /** A partition's STATE, and its offsets. */
+    private record Entries(JsonObject state, ReadableEntries range) {}
 
     public static KafkaGroups none() {
         return new KafkaGroups(List.of(), new JsonObject());
@@ -81,14 +87,16 @@ public record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
                     "warning: Kafka consumer groups may be missing from this output: "
                             + FailureWording.withoutRequest(failures.get(0).message()));
         }
-        Map<String, ReadableEntries> entries =
+        Map<String, Entries> entries =
                 entriesOf(
                         connection,
                         partitionsOf(
                                 recent.stream()
                                         .filter(one -> !namesIn(one, commits, readers).isEmpty())
                                         .toList()));
-        return topics.stream().map(topic -> of(topic, commits, readers, entries)).toList();
+        return topics.stream()
+                .map(topic -> of(connection, topic, commits, readers, entries))
+                .toList();
     }
 
     private static List<String> partitionsOf(List<TopicPartitions> topics) {
@@ -141,48 +149,66 @@ public record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
     }
 
     /** Omits the partitions whose leader does not answer. */
-    private static Map<String, ReadableEntries> entriesOf(
+    private static Map<String, Entries> entriesOf(
             ServerConnection connection, List<String> partitions) {
         Map<String, JsonObject> states =
                 askEach(connection, partitions, Command.State::new, new ArrayList<>());
         Map<String, OffsetRange> ranges = TopicStates.offsets(connection, partitions);
-        Map<String, ReadableEntries> entries = new HashMap<>();
+        Map<String, Entries> entries = new HashMap<>();
         states.forEach(
                 (name, state) -> {
                     OffsetRange range = ranges.get(name);
                     if (range != null) {
                         entries.put(
                                 name,
-                                TopicStates.readable(state, TopicStates.start(state))
-                                        .withOffsets(range.start(), range.end()));
+                                new Entries(
+                                        state,
+                                        TopicStates.readable(state, TopicStates.start(state))
+                                                .withOffsets(range.start(), range.end())));
                     }
                 });
         return entries;
     }
 
     private static KafkaGroups of(
+            ServerConnection connection,
             TopicPartitions topic,
             Map<String, JsonObject> commits,
             Map<String, JsonObject> readers,
-            Map<String, ReadableEntries> entries) {
+            Map<String, Entries> entries) {
         var groups = new ArrayList<KafkaLag>();
         for (String group : namesIn(topic, commits, readers)) {
             var positions = new ArrayList<KafkaLag.Position>();
-            for (String name : topic.names()) {
-                JsonObject offsets = commits.get(name);
-                Long committed = offsets == null ? null : offsets.getLong(group);
-                // The lag is unknown if the coordinator did not say whether there is a commit.
-                positions.add(
-                        KafkaLag.Position.of(
-                                Partition.of(name).index(),
-                                committed == null
-                                        ? OptionalLong.empty()
-                                        : OptionalLong.of(committed),
-                                Optional.ofNullable(offsets == null ? null : entries.get(name))));
-            }
+            TopicStates.pipelined(
+                    topic.names(),
+                    name -> position(connection, name, group, commits.get(name), entries.get(name)),
+                    (name, position) -> positions.add(position));
             groups.add(new KafkaLag(group, topic.name(), positions));
         }
         return new KafkaGroups(groups, readers.getOrDefault(nameOf(topic), new JsonObject()));
+    }
+
+    /** The lag is unknown if the coordinator did not say whether there is a commit. */
+    private static Future<KafkaLag.Position> position(
+            ServerConnection connection,
+            String name,
+            String group,
+            @Nullable JsonObject offsets,
+            @Nullable Entries entries) {
+        int index = Partition.of(name).index();
+        Long offset = offsets == null ? null : offsets.getLong(group);
+        OptionalLong committed = offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
+        if (offsets == null || entries == null) {
+            return Future.succeededFuture(KafkaLag.Position.of(index, committed, Optional.empty()));
+        }
+        var position = KafkaLag.Position.of(index, committed, Optional.of(entries.range()));
+        return EntryCount.of(
+                        connection.client(),
+                        name,
+                        entries.state(),
+                        entries.range(),
+                        committed.orElse(0))
+                .map(count -> position.withLag(count.entries()));
     }
 
     public boolean isEmpty() {

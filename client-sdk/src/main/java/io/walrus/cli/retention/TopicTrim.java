@@ -1,8 +1,10 @@
 package io.walrus.cli.retention;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.EntryCount;
 import io.walrus.cli.connection.OpenTransaction;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
@@ -12,6 +14,7 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.client.OffsetRange;
+import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,11 +48,11 @@ final class TopicTrim {
     private boolean isTrial;
 
     /** What is removed from one partition. */
-    private record Cut(String name, long topicId, long offset, long entries, boolean hasMarkers) {
+    private record Cut(String name, long topicId, long offset, boolean isNeeded, EntryCount count) {
         String text() {
-            return (hasMarkers && entries > 0 ? "at most " : "")
+            return (count.isExact() ? "" : "at most ")
                     + "%s before offset %d of %s"
-                            .formatted(EntryWriter.counted(entries), offset, name);
+                            .formatted(EntryWriter.counted(count.entries()), offset, name);
         }
     }
 
@@ -76,7 +79,7 @@ final class TopicTrim {
                 root.writeLine("would remove " + cut.text());
                 continue;
             }
-            if (cut.entries() > 0) {
+            if (cut.isNeeded()) {
                 connection.call(cut.topicId(), new RecordCommand.Trim(cut.name(), cut.offset()));
             }
             root.note("OK: removed " + cut.text());
@@ -107,7 +110,7 @@ final class TopicTrim {
                             // Otherwise, the transaction could commit without its first records.
                             Optional<OpenTransaction> open =
                                     OpenTransaction.in(connection, name, state);
-                            if (open.isPresent() && open.get().offset() < offset) {
+                            if (open.isPresent() && open.get().offset() <= offset) {
                                 root.note(open.get().note());
                                 offset = open.get().offset();
                             }
@@ -116,9 +119,17 @@ final class TopicTrim {
                                             name,
                                             TopicPartitions.idIn(state),
                                             offset,
-                                            Math.max(0, offset - range.start()),
-                                            TopicStates.hasMarkers(state)));
+                                            offset > range.start(),
+                                            count(connection, name, state, range.start(), offset)));
                         });
         return cuts;
+    }
+
+    private static EntryCount count(
+            ServerConnection connection, String name, JsonObject state, long start, long end) {
+        ReadableEntries range =
+                TopicStates.readable(state, TopicStates.start(state)).withOffsets(start, end);
+        return ServerConnection.await(
+                EntryCount.of(connection.client(), name, state, range, start));
     }
 }

@@ -66,7 +66,7 @@ final class TopicListCommand implements Runnable {
     private static String table(ServerConnection connection, List<String> names) {
         Map<String, Map<String, JsonObject>> topics = TopicStates.byTopic(connection, names);
         Map<String, JsonObject> states = TopicStates.flatten(topics);
-        TopicStates.addOpenEntries(connection, states);
+        TopicStates.addEntries(connection, states);
         TextTable table =
                 new TextTable()
                         .words("TOPIC")

@@ -262,7 +262,7 @@ public final class TopicExportCommand implements Runnable {
     }
 
     private Place stableEnd(ServerConnection connection, String name, JsonObject state) {
-        Place end = connection.retry(() -> connection.client().end(name));
+        Place end = connection.retry(() -> connection.client().stableEnd(name));
         Optional<OpenTransaction> open = OpenTransaction.in(connection, name, state);
         open.ifPresent(found -> stops.put(name, found));
         return open.map(found -> found.limit(connection, end)).orElse(end);

@@ -83,9 +83,13 @@ final class GroupReporter {
                 .thenApply(
                         all ->
                                 TopicOffsets.readable(
-                                                topic,
-                                                segment -> unsealed.get(segment.number()).join())
-                                        .lagAt(next.segment(), next.offset()));
+                                        topic, segment -> unsealed.get(segment.number()).join()))
+                .thenCompose(
+                        entries ->
+                                node.lag(
+                                        topic,
+                                        entries,
+                                        entries.topicOffsetOf(next.segment(), next.offset())));
     }
 
     /**

@@ -29,6 +29,7 @@ import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -68,6 +69,9 @@ public final class Groups {
 
         /** How many entries a segment has. */
         CompletionStage<Long> endOf(SegmentId segment);
+
+        /** Counts the entries from a topic offset on, without the holes. */
+        CompletionStage<Long> lag(TopicMetadata topic, ReadableEntries entries, long topicOffset);
 
         /** When an entry was appended, in milliseconds since 1970. */
         CompletionStage<Long> timeOf(SegmentId segment, long offset);

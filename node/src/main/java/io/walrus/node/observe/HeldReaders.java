@@ -48,10 +48,11 @@ final class HeldReaders {
                         (status, all) ->
                                 status.map(known -> rows(transaction, partition, known, all))
                                         .orElse(List.of()),
-                        query.worker());
+                        query.worker())
+                .thenCompose(rows -> query.each(rows, row -> row));
     }
 
-    private static List<ObjectNode> rows(
+    private List<CompletionStage<ObjectNode>> rows(
             long transaction, TopicMetadata partition, PartitionStatus status, List<Reader> all) {
         long first =
                 status.open().stream()
@@ -61,7 +62,7 @@ final class HeldReaders {
                         .orElse(-1);
         ReadableEntries entries =
                 ReaderLags.readable(partition, new OffsetRange(status.start(), status.end()));
-        var rows = new ArrayList<ObjectNode>();
+        var rows = new ArrayList<CompletionStage<ObjectNode>>();
         for (Reader reader : all) {
             long offset = Math.max(status.start(), reader.offset());
             // Every partition has a shared cursor, but in most of them it never moves.
@@ -70,15 +71,17 @@ final class HeldReaders {
                             && offset == status.start()
                             && offset < first;
             if (offset <= first && !isUnused) {
-                rows.add(
+                ObjectNode row =
                         JsonNodeFactory.instance
                                 .objectNode()
                                 .put("kind", reader.kind())
                                 .put("name", reader.name())
                                 .put("topic", ClientTopics.nameOf(partition))
                                 .put("offset", offset)
-                                .put("stopsAt", first)
-                                .put("lag", entries.lagAt(offset)));
+                                .put("stopsAt", first);
+                rows.add(
+                        TopicPages.lagAt(query, partition, entries, offset)
+                                .thenApply(lag -> row.put("lag", lag)));
             }
         }
         return rows;

@@ -11,7 +11,6 @@ import io.walrus.node.commit.KafkaGroup;
 import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
 import io.walrus.node.storage.StoredTopic;
-import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.ReadableEntries;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -251,10 +250,11 @@ public final class KafkaGroupPages {
                                 plane.commits(StoredTopic.of(partition), group.store().partition()))
                 .thenCombine(
                         TopicPages.entriesOf(query, partition),
-                        (offsets, entries) -> row(group, partition, offsets, entries));
+                        (offsets, entries) -> row(group, partition, offsets, entries))
+                .thenCompose(counted -> counted);
     }
 
-    private static ObjectNode row(
+    private CompletionStage<ObjectNode> row(
             Group group,
             TopicMetadata partition,
             Optional<Map<String, Long>> offsets,
@@ -265,12 +265,8 @@ public final class KafkaGroupPages {
                         .orElse(OptionalLong.empty());
         ObjectNode row = TopicPages.rowOf(partition);
         committed.ifPresent(known -> row.put("committed", known));
-        entries.ifPresent(known -> row.put("end", known.end()));
-        if (offsets.isPresent()) {
-            KafkaLag.Position.of(partition.partition(), committed, entries)
-                    .lag()
-                    .ifPresent(lag -> row.put("lag", lag));
-        }
-        return row.put("complete", row.has("lag"));
+        return TopicPages.withLag(
+                        query, row, partition, entries, offsets.map(known -> committed.orElse(0)))
+                .thenApply(counted -> counted.put("complete", counted.has("lag")));
     }
 }

@@ -26,14 +26,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
  * Collects the lag of the cursors in the partitions that this node leads, and of the Kafka groups
- * that it coordinates. {@link ReadableEntries} does the counting. Any thread may call, but an event
- * loop should not ask for the Kafka groups, because all their offsets are sorted.
+ * that it coordinates. Any thread may call, but an event loop should not ask for the Kafka groups,
+ * because all their offsets are sorted.
  */
 public final class ReaderLags {
 
@@ -45,6 +44,12 @@ public final class ReaderLags {
      * @param segment with {@code offset}, the cursor's place
      */
     public record Cursor(String topic, String cursor, int segment, long offset, long lag) {}
+
+    /** Counts the entries from a topic offset on, without the holes. */
+    @FunctionalInterface
+    public interface Counter {
+        Future<Long> lag(TopicMetadata partition, ReadableEntries entries, long topicOffset);
+    }
 
     /** The shared cursor's name, which no named cursor can have. */
     static final String SHARED = "(shared)";
@@ -70,6 +75,7 @@ public final class ReaderLags {
     private final Supplier<List<CommittedOffset>> committed;
     private final Supplier<CompletionStage<List<KafkaGroup>>> groups;
     private final Function<StoredTopic, Future<OffsetRange>> offsets;
+    private final Counter counter;
     private final ConcurrencyLimit requests = new ConcurrencyLimit(IN_FLIGHT_MAX);
 
     /** The unanswered requests for offsets by partition id, which concurrent reports share. */
@@ -85,11 +91,13 @@ public final class ReaderLags {
             NodeStatus node,
             Supplier<List<CommittedOffset>> committed,
             Supplier<CompletionStage<List<KafkaGroup>>> groups,
-            Function<StoredTopic, Future<OffsetRange>> offsets) {
+            Function<StoredTopic, Future<OffsetRange>> offsets,
+            Counter counter) {
         this.node = node;
         this.committed = committed;
         this.groups = groups;
         this.offsets = offsets;
+        this.counter = counter;
     }
 
     /** Returns the cursors of the first partitions. Never fails, but omits what it cannot read. */
@@ -111,6 +119,7 @@ public final class ReaderLags {
                                                         namedCursors(partition),
                                                         (stored, named) ->
                                                                 cursors(partition, stored, named))
+                                                .thenCompose(counted -> counted)
                                                 .exceptionally(unknown -> List.of())
                                                 .toCompletableFuture())
                         .toList();
@@ -131,24 +140,33 @@ public final class ReaderLags {
                 .exceptionally(unknown -> partition.namedCursors());
     }
 
-    private List<Cursor> cursors(
+    private CompletionStage<List<Cursor>> cursors(
             TopicMetadata partition, CursorPosition stored, Map<String, CursorPosition> named) {
         ReadableEntries entries =
                 TopicOffsets.readable(
                         partition, segment -> node.readableCount(partition, segment).orElse(0));
-        var cursors = new ArrayList<Cursor>();
-        BiConsumer<String, CursorPosition> add =
-                (name, at) ->
-                        cursors.add(
-                                new Cursor(
-                                        ClientTopics.nameOf(partition),
-                                        name,
-                                        at.segment(),
-                                        at.offset(),
-                                        entries.lagAt(at.segment(), at.offset())));
-        add.accept(SHARED, stored.compareTo(partition.cursor()) > 0 ? stored : partition.cursor());
-        named.forEach(add);
-        return cursors;
+        var cursors = new ArrayList<Future<Cursor>>();
+        CursorPosition shared =
+                stored.compareTo(partition.cursor()) > 0 ? stored : partition.cursor();
+        cursors.add(cursor(partition, entries, SHARED, shared));
+        named.forEach((name, at) -> cursors.add(cursor(partition, entries, name, at)));
+        return all(cursors).toCompletionStage();
+    }
+
+    private Future<Cursor> cursor(
+            TopicMetadata partition, ReadableEntries entries, String name, CursorPosition at) {
+        String topic = ClientTopics.nameOf(partition);
+        return lagAt(partition, entries, entries.topicOffsetOf(at.segment(), at.offset()))
+                .map(lag -> new Cursor(topic, name, at.segment(), at.offset(), lag));
+    }
+
+    private Future<Long> lagAt(TopicMetadata partition, ReadableEntries entries, long offset) {
+        return counter.lag(partition, entries, offset)
+                .otherwise(notServing -> entries.lagAt(offset));
+    }
+
+    private static <T> Future<List<T>> all(List<Future<T>> futures) {
+        return Future.all(futures).map(done -> done.<T>list());
     }
 
     /** Returns the first Kafka groups by name, as far as the limits allow. Never fails. */
@@ -201,8 +219,8 @@ public final class ReaderLags {
                 .thenApply(all -> true)
                 .completeOnTimeout(false, WAIT_MILLIS, TimeUnit.MILLISECONDS)
                 .thenApply(
-                        isComplete ->
-                                subscriptions.stream().map(one -> lag(one, entries)).toList());
+                        isComplete -> subscriptions.stream().map(one -> lag(one, entries)).toList())
+                .thenCompose(lags -> all(lags).toCompletionStage());
     }
 
     private CompletableFuture<Optional<ReadableEntries>> entriesOf(TopicMetadata partition) {
@@ -235,19 +253,22 @@ public final class ReaderLags {
                 .withOffsets(offsets.start(), offsets.end());
     }
 
-    private static KafkaLag lag(
+    private Future<KafkaLag> lag(
             Subscription subscription,
             Map<Long, CompletableFuture<Optional<ReadableEntries>>> entries) {
-        var positions = new ArrayList<KafkaLag.Position>();
+        var positions = new ArrayList<Future<KafkaLag.Position>>();
         for (TopicMetadata partition : subscription.partitions()) {
             Long offset = subscription.committed().get(partition.partition());
+            OptionalLong at = offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
+            Optional<ReadableEntries> known =
+                    Objects.requireNonNull(entries.get(partition.id())).getNow(Optional.empty());
+            var position = KafkaLag.Position.of(partition.partition(), at, known);
             positions.add(
-                    KafkaLag.Position.of(
-                            partition.partition(),
-                            offset == null ? OptionalLong.empty() : OptionalLong.of(offset),
-                            Objects.requireNonNull(entries.get(partition.id()))
-                                    .getNow(Optional.empty())));
+                    known.isEmpty()
+                            ? Future.succeededFuture(position)
+                            : lagAt(partition, known.get(), at.orElse(0)).map(position::withLag));
         }
-        return new KafkaLag(subscription.key().group(), subscription.key().topic(), positions);
+        Key key = subscription.key();
+        return all(positions).map(counted -> new KafkaLag(key.group(), key.topic(), counted));
     }
 }

@@ -93,12 +93,12 @@ public final class TopicPages {
         row.put("missingReplicas", missingReplicas(partitions));
         row.put("isCompacted", TopicSettings.isCompactionEnabled(topic.settings()));
         List<TopicMetadata> asked = Listing.first(max, partitions, topic.name(), query);
-        return query.each(asked, this::endOf)
+        return query.each(asked, this::countOf)
                 .thenCombine(
                         query.each(asked, this::usageOf),
-                        (ends, sizes) ->
+                        (counts, sizes) ->
                                 withSizes(
-                                        withEntries(row, partitions, ends),
+                                        withEntries(row, partitions, counts),
                                         partitions.size(),
                                         sizes));
     }
@@ -121,19 +121,14 @@ public final class TopicPages {
 
     /** A partition whose end is unknown counts with its sealed entries. */
     private static ObjectNode withEntries(
-            ObjectNode row, List<TopicMetadata> partitions, List<Optional<Long>> ends) {
+            ObjectNode row, List<TopicMetadata> partitions, List<Optional<Long>> counts) {
         long entries = 0;
         boolean isComplete = true;
         for (int i = 0; i < partitions.size(); i++) {
             TopicMetadata partition = partitions.get(i);
-            Optional<Long> end = i < ends.size() ? ends.get(i) : Optional.empty();
-            isComplete &= end.isPresent();
-            entries +=
-                    Math.max(
-                            0,
-                            end.orElse(partition.sealedEndOffset())
-                                    - partition.startOffset()
-                                    - ClientTopics.holesIn(partition));
+            Optional<Long> count = i < counts.size() ? counts.get(i) : Optional.empty();
+            isComplete &= count.isPresent();
+            entries += count.orElseGet(() -> TopicReports.sealedEntries(partition));
         }
         return row.put("entries", entries).put("complete", isComplete);
     }
@@ -154,15 +149,16 @@ public final class TopicPages {
                 query,
                 view.partitionsOf(topic.name()),
                 ClientTopics::nameOf,
-                (partition, max) ->
-                        endOf(partition)
-                                .thenCombine(
-                                        usageOf(partition),
-                                        (end, usage) ->
-                                                withSizes(
-                                                        partition(partition, end),
-                                                        1,
-                                                        List.of(usage))));
+                (partition, max) -> partition(partition));
+    }
+
+    private CompletionStage<ObjectNode> partition(TopicMetadata partition) {
+        return endOf(partition)
+                .thenApply(end -> partition(partition, end))
+                .thenCombine(
+                        countOf(partition),
+                        (row, count) -> withEntries(row, List.of(partition), List.of(count)))
+                .thenCombine(usageOf(partition), (row, usage) -> withSizes(row, 1, List.of(usage)));
     }
 
     private ObjectNode partition(TopicMetadata partition, Optional<Long> end) {
@@ -175,7 +171,7 @@ public final class TopicPages {
         row.put("missingReplicas", missingReplicas(List.of(partition)));
         row.put("start", partition.startOffset());
         end.ifPresent(known -> row.put("end", known));
-        return withEntries(row, List.of(partition), List.of(end));
+        return row;
     }
 
     /** Lists the cursors of one topic, or of all. Named cursors come before the shared ones. */
@@ -218,12 +214,40 @@ public final class TopicPages {
                         entriesOf(partition),
                         (offset, entries) -> {
                             offset.ifPresent(known -> row.put("offset", known));
-                            entries.ifPresent(known -> row.put("end", known.end()));
-                            if (offset.isPresent() && entries.isPresent()) {
-                                row.put("lag", entries.get().lagAt(offset.get()));
-                            }
-                            return row;
-                        });
+                            return withLag(query, row, partition, entries, offset);
+                        })
+                .thenCompose(counted -> counted);
+    }
+
+    /** Adds the partition's end and a reader's lag to a row, as far as they are known. */
+    static CompletionStage<ObjectNode> withLag(
+            ClusterQuery query,
+            ObjectNode row,
+            TopicMetadata partition,
+            Optional<ReadableEntries> entries,
+            Optional<Long> offset) {
+        entries.ifPresent(known -> row.put("end", known.end()));
+        return entries.isEmpty() || offset.isEmpty()
+                ? CompletableFuture.completedStage(row)
+                : lagAt(query, partition, entries.get(), offset.get())
+                        .thenApply(lag -> row.put("lag", lag));
+    }
+
+    /** Counts the entries from a topic offset on. Never fails. */
+    static CompletionStage<Long> lagAt(
+            ClusterQuery query, TopicMetadata partition, ReadableEntries entries, long offset) {
+        return query.call(partition, plane -> plane.lag(partition, entries, offset))
+                .exceptionally(late -> entries.lagAt(offset));
+    }
+
+    private CompletionStage<Optional<Long>> countOf(TopicMetadata partition) {
+        return entriesOf(partition)
+                .thenCompose(
+                        entries ->
+                                entries.isEmpty()
+                                        ? CompletableFuture.completedStage(Optional.empty())
+                                        : lagAt(query, partition, entries.get(), 0)
+                                                .thenApply(Optional::of));
     }
 
     private CompletionStage<Optional<CursorPosition>> placeOf(Cursor cursor) {

@@ -99,7 +99,7 @@ final class TopicReports {
         return partition.lastSegment().state() == SegmentState.OPEN;
     }
 
-    private static long sealedEntries(TopicMetadata partition) {
+    static long sealedEntries(TopicMetadata partition) {
         return Math.max(
                 0,
                 partition.sealedEndOffset()

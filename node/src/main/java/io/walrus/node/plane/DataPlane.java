@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.commit.KafkaGroupSettings;
 import io.walrus.node.commit.StateRecord;
@@ -13,6 +14,7 @@ import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.storage.Usage;
 import io.walrus.node.topic.NewTopic;
+import io.walrus.protocol.ReadableEntries;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +63,12 @@ public interface DataPlane {
 
     /** Returns the topic offsets {@code [start, end)}, as the partition's leader confirms them. */
     Future<OffsetRange> offsets(StoredTopic partition);
+
+    /**
+     * Returns the lag at a topic offset without the holes, as far as a limited read finds them.
+     * Never fails.
+     */
+    Future<Long> lag(TopicMetadata partition, ReadableEntries entries, long topicOffset);
 
     /** Converts a place into a topic offset. */
     Future<Long> offsetOf(StoredTopic partition, CursorPosition place);

@@ -185,6 +185,11 @@ public final class TopicReads {
         return at;
     }
 
+    /** Whether a partition has had a transaction or was compacted. */
+    static boolean mayHaveHoles(TopicMetadata topic) {
+        return topic.transactions().isPresent() || topic.compaction().isPresent();
+    }
+
     /** Such a segment counts as empty, but it had entries whose loss GET and READ must report. */
     public static boolean isGivenUpUnsealed(SegmentMetadata segment) {
         return segment.loss() == Loss.GIVEN_UP && segment.isSealedEmpty();

@@ -19,6 +19,7 @@ import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
 import io.walrus.node.plane.RecordPage;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.read.EntryCounter;
 import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
@@ -30,6 +31,7 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
+import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TimestampCommand;
@@ -48,12 +50,15 @@ public final class RoutedDataPlane implements DataPlane {
     private final Router router;
     private final MetadataService metadata;
     private final TopicAdmin topics;
+    private final EntryCounter counter;
     private final PartitionTurns appendTurns = new PartitionTurns();
 
-    public RoutedDataPlane(Router router, MetadataService metadata, TopicAdmin topics) {
+    public RoutedDataPlane(
+            Router router, MetadataService metadata, TopicAdmin topics, EntryCounter counter) {
         this.router = router;
         this.metadata = metadata;
         this.topics = topics;
+        this.counter = counter;
     }
 
     @Override
@@ -103,6 +108,13 @@ public final class RoutedDataPlane implements DataPlane {
     public Future<OffsetRange> offsets(StoredTopic partition) {
         return router.call(
                 partition, new RecordCommand.Offsets(partition.name()), ReplyCodecs.OFFSETS);
+    }
+
+    @Override
+    public Future<Long> lag(TopicMetadata partition, ReadableEntries entries, long topicOffset) {
+        TopicMetadata latest = StoredTopic.of(partition).knownIn(metadata.view()).orElse(partition);
+        return Future.fromCompletionStage(counter.count(latest, entries, topicOffset))
+                .map(EntryCounter.Count::entries);
     }
 
     @Override

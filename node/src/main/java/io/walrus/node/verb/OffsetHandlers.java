@@ -1,14 +1,17 @@
 package io.walrus.node.verb;
 
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.read.EntryCounter;
 import io.walrus.node.read.ReadErrors;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicOffsets;
@@ -23,17 +26,23 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/** Answers LOCATE, OFFSETOF and OFFSETS, which convert between places and topic offsets. */
+/** Answers LOCATE, OFFSETOF, OFFSETS and COUNT, the questions about topic offsets. */
 final class OffsetHandlers {
 
     private final RequestForwarder forwarder;
     private final MetadataService metadata;
     private final SegmentReader reads;
+    private final EntryCounter counter;
 
-    OffsetHandlers(RequestForwarder forwarder, MetadataService metadata, SegmentReader reads) {
+    OffsetHandlers(
+            RequestForwarder forwarder,
+            MetadataService metadata,
+            SegmentReader reads,
+            EntryCounter counter) {
         this.forwarder = forwarder;
         this.metadata = metadata;
         this.reads = reads;
+        this.counter = counter;
     }
 
     void locate(TopicMetadata topic, RecordCommand.Locate locate, RoutedRequest request) {
@@ -133,6 +142,28 @@ final class OffsetHandlers {
                 request,
                 ReplyCodecs.OFFSETS,
                 count -> new OffsetRange(TopicOffsets.startOf(topic), base.getAsLong() + count));
+    }
+
+    void count(TopicMetadata topic, RecordCommand.Count asked, RoutedRequest request) {
+        if (TopicOffsets.firstSealing(topic).isPresent()) {
+            forwarder.refuse(request, TopicOffsets.unknown(metadata.view(), topic));
+            return;
+        }
+        forwarder.answer(
+                request,
+                reads.endOf(new SegmentId(topic.name(), topic.lastSegment().number()))
+                        .thenApply(open -> TopicOffsets.readable(topic, segment -> open))
+                        .thenApply(
+                                all ->
+                                        all.withOffsets(
+                                                all.start(), Math.min(all.end(), asked.to())))
+                        .thenCompose(range -> counter.count(topic, range, asked.from())),
+                OffsetHandlers::replyOf);
+    }
+
+    private static Reply replyOf(EntryCounter.Count count) {
+        return new Reply.Json(
+                JsonObject.of("entries", count.entries(), "exact", count.isExact()).encode());
     }
 
     /** Only the holder of the lease knows that the topic does not continue in a later segment. */

@@ -1,6 +1,8 @@
 package io.walrus.node.verb;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -28,6 +30,7 @@ import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -40,16 +43,19 @@ final class ReadHandlers {
     private final SegmentReads stored;
     private final SegmentReader segments;
     private final TopicReads topics;
+    private final TransactionHandlers transactions;
 
     ReadHandlers(
             RequestForwarder forwarder,
             MetadataService metadata,
             SegmentReads stored,
-            SegmentReader segments) {
+            SegmentReader segments,
+            TransactionHandlers transactions) {
         this.forwarder = forwarder;
         this.metadata = metadata;
         this.stored = stored;
         this.segments = segments;
+        this.transactions = transactions;
         this.topics = new TopicReads(segments);
     }
 
@@ -328,10 +334,46 @@ final class ReadHandlers {
     }
 
     void placeAt(TopicMetadata topic, Command.PlaceAt place, RoutedRequest request) {
+        boolean isEnd = place.epochMillis() >= Command.PlaceAt.STABLE_END;
+        CompletionStage<CursorPosition> search =
+                topics.placeAt(
+                        metadata.view(), topic, isEnd ? Command.PlaceAt.END : place.epochMillis());
         forwarder.answer(
                 request,
-                topics.placeAt(metadata.view(), topic, place.epochMillis()),
+                place.epochMillis() == Command.PlaceAt.END
+                        ? search
+                        : search.thenCompose(found -> stabilized(topic, found, isEnd)),
                 found -> new Reply.Place(found.segment(), found.offset()));
+    }
+
+    /** Moves a place back to the last stable offset, so that it divides no open transaction. */
+    private CompletionStage<CursorPosition> stabilized(
+            TopicMetadata searched, CursorPosition found, boolean isEnd) {
+        // This node may not have seen the partition's first transaction yet.
+        CompletionStage<?> current =
+                isEnd
+                                && searched.transactions().isEmpty()
+                                && metadata.view().featureLevel() >= FeatureLevel.RECOVERY
+                        ? metadata.catchUp()
+                        : CompletableFuture.completedStage(true);
+        return current.thenCompose(
+                caughtUp -> {
+                    ClusterMetadata view = metadata.view();
+                    TopicMetadata topic = StoredTopic.of(searched).knownIn(view).orElse(searched);
+                    // An operator must be able to skip a missing segment, which leaves the offsets
+                    // unknown.
+                    if (topic.isStable(found.segment())
+                            || topic.segments().stream()
+                                    .anyMatch(one -> one.isLostUnsealed(view))) {
+                        return CompletableFuture.completedStage(found);
+                    }
+                    // The end that was found may be inside a transaction that has committed since.
+                    return transactions
+                            .stableEnd(topic)
+                            .thenApply(
+                                    stable ->
+                                            isEnd || stable.compareTo(found) < 0 ? stable : found);
+                });
     }
 
     void placeIn(TopicMetadata topic, Command.PlaceIn place, RoutedRequest request) {

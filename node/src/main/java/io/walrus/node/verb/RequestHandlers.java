@@ -21,6 +21,7 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.plane.Consequences;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.read.EntryCounter;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.replica.ReplicaRequests;
 import io.walrus.node.retention.RetentionMonitor;
@@ -89,6 +90,7 @@ public final class RequestHandlers {
             SegmentStore store,
             PeerLinks peers,
             SegmentReader reads,
+            EntryCounter counter,
             SharedCursors cursors,
             Delegations delegations,
             Rollover rollover,
@@ -120,7 +122,7 @@ public final class RequestHandlers {
         this.forwarder =
                 new RequestForwarder(self, metadata, peers, waiters, this::run, clockNanos);
 
-        var places = new ReadHandlers(forwarder, metadata, store.reads(), reads);
+        var places = new ReadHandlers(forwarder, metadata, store.reads(), reads, transactions);
         on(Command.Fetch.class, places::fetch);
         on(Command.Read.class, places::read);
         on(Command.ReadTimed.class, places::readTimed);
@@ -132,7 +134,8 @@ public final class RequestHandlers {
         on(PlacedRead.class, places::readPlaced);
         on(GenerationCommand.Read.class, places::readGeneration);
 
-        var offsets = new OffsetHandlers(forwarder, metadata, reads);
+        var offsets = new OffsetHandlers(forwarder, metadata, reads, counter);
+        on(RecordCommand.Count.class, offsets::count);
         on(RecordCommand.Locate.class, offsets::locate);
         on(RecordCommand.OffsetOf.class, offsets::offsetOf);
         on(RecordCommand.Offsets.class, offsets::offsets);

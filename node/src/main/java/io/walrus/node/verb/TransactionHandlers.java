@@ -102,6 +102,14 @@ public final class TransactionHandlers {
         return Future.fromCompletionStage(partitions.status(topic));
     }
 
+    /** Returns the place of the last stable offset, whichever node leads the partition. */
+    CompletionStage<CursorPosition> stableEnd(TopicMetadata topic) {
+        return transactions
+                .status(topic)
+                .compose(status -> plane.locate(StoredTopic.of(topic), status.stable()))
+                .toCompletionStage();
+    }
+
     Future<Reply> call(TopicMetadata topic, TransactionCommand.Call call) {
         return transactions.answer(topic, call);
     }

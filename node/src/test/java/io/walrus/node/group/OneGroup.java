@@ -38,6 +38,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
@@ -461,6 +462,12 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
             readCount++;
             return CompletableFuture.completedStage(ReadBatches.consecutive(from, found));
         };
+    }
+
+    @Override
+    public CompletionStage<Long> lag(
+            TopicMetadata topic, ReadableEntries entries, long topicOffset) {
+        return CompletableFuture.completedStage(entries.lagAt(topicOffset));
     }
 
     @Override

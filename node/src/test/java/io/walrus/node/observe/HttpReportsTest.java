@@ -25,7 +25,9 @@ class HttpReportsTest {
                             status,
                             List::of,
                             () -> CompletableFuture.completedStage(List.of()),
-                            partition -> Future.failedFuture("not asked")),
+                            partition -> Future.failedFuture("not asked"),
+                            (partition, entries, offset) ->
+                                    Future.succeededFuture(entries.lagAt(offset))),
                     () -> 0);
 
     @Test

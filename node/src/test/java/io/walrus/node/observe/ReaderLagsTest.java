@@ -49,7 +49,10 @@ final class ReaderLagsTest {
                             case "silent" -> Promise.<OffsetRange>promise().future();
                             default -> Future.succeededFuture(new OffsetRange(0, 100));
                         };
-                    });
+                    },
+                    (partition, entries, offset) ->
+                            Future.succeededFuture(
+                                    partition.name().equals("holes") ? 7 : entries.lagAt(offset)));
 
     @BeforeEach
     void createTopics() {
@@ -71,6 +74,14 @@ final class ReaderLagsTest {
                 .containsExactly(OptionalLong.of(200), OptionalLong.of(300));
         assertThat(new JsonObject(reports().join().get(0).toMap()).encode())
                 .contains("{\"partition\":1,\"committed\":-1,\"end\":100,\"lag\":100}");
+    }
+
+    @Test
+    void lagLeavesOutTheHolesThatACountFinds() {
+        create("holes", 1);
+        commit("billing", "holes", 0, 90);
+
+        assertThat(reports().join()).map(KafkaLag::lag).containsExactly(OptionalLong.of(7));
     }
 
     @Test

@@ -39,7 +39,9 @@ class ReplicaReportsTest {
                             status,
                             List::of,
                             () -> CompletableFuture.completedStage(List.of()),
-                            partition -> Future.failedFuture("not asked")),
+                            partition -> Future.failedFuture("not asked"),
+                            (partition, entries, offset) ->
+                                    Future.succeededFuture(entries.lagAt(offset))),
                     () -> 0);
     private final NodeReports reports =
             new NodeReports(

@@ -28,6 +28,7 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.plane.ReaderPositions;
+import io.walrus.node.read.EntryCounter;
 import io.walrus.node.read.SegmentReader;
 import io.walrus.node.read.TopicReads;
 import io.walrus.node.replica.AppendLoad;
@@ -205,10 +206,11 @@ public final class DataPlaneWiring {
         this.router =
                 new Router(
                         metadata, appends, request -> handlers().run(request), options, scheduler);
-        this.dataPlane = new RoutedDataPlane(router, metadata, changes.admin());
+        this.topicReads = new TopicReads(reads);
+        var counter = new EntryCounter(topicReads, scheduler);
+        this.dataPlane = new RoutedDataPlane(router, metadata, changes.admin(), counter);
         this.losses = new Losses(metadata);
 
-        this.topicReads = new TopicReads(reads);
         this.replication =
                 new Replication(
                         self,
@@ -329,6 +331,7 @@ public final class DataPlaneWiring {
                         store,
                         peers,
                         reads,
+                        counter,
                         cursors,
                         new Delegations(
                                 metadata,

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.append.AppendListener;
 import io.walrus.node.group.EntrySource;
 import io.walrus.node.group.GroupReport;
@@ -20,6 +21,7 @@ import io.walrus.node.storage.AppendRequest;
 import io.walrus.node.storage.SegmentWriters;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.ReadableEntries;
 import java.util.concurrent.CompletionStage;
 
 /** What groups use of their node, by the ways of all other requests. */
@@ -91,6 +93,12 @@ final class GroupNode implements Groups.Node {
     @Override
     public EntrySource records(StoredTopic topic) {
         return EntrySource.of(new TopicReads(reads), metadata, topic, EntryForm.RECORD);
+    }
+
+    @Override
+    public CompletionStage<Long> lag(
+            TopicMetadata topic, ReadableEntries entries, long topicOffset) {
+        return plane.lag(topic, entries, topicOffset).toCompletionStage();
     }
 
     @Override
