@@ -42,9 +42,7 @@ final class Browse {
      * @param topic the name of a partition, or of a topic that has only one
      */
     void answer(String topic, Viewer viewer, HttpAnswer answer) {
-        Optional<String> refusal = viewer.entriesRefusal(Partition.of(topic).topic());
-        if (refusal.isPresent()) {
-            answer.problem(403, refusal.get());
+        if (refuses(topic, viewer, answer)) {
             return;
         }
         OptionalLong segment = answer.number("segment", 1, Integer.MAX_VALUE);
@@ -60,8 +58,19 @@ final class Browse {
         source.plane()
                 .compose(plane -> plane.read(partition, from, READ_BYTES_MAX, () -> true))
                 .onComplete(
-                        read -> answer.json(200, page(topic, read).encode()),
+                        read -> {
+                            // The token may have lost its right during the read.
+                            if (!refuses(topic, viewer, answer)) {
+                                answer.json(200, page(topic, read).encode());
+                            }
+                        },
                         failure -> refuse(Refusals.from(failure), answer));
+    }
+
+    private static boolean refuses(String topic, Viewer viewer, HttpAnswer answer) {
+        Optional<String> refusal = viewer.entriesRefusal(Partition.of(topic).topic());
+        refusal.ifPresent(reason -> answer.problem(403, reason));
+        return refusal.isPresent();
     }
 
     private static void refuse(RefusedException refusal, HttpAnswer answer) {

@@ -161,8 +161,8 @@ final class ClusterApi {
                         reports.kafkaGroupPages(query).group(required("group"), listing());
                 case "transactions" -> new TransactionPages(query).page(listing());
                 case "transaction" -> transaction();
-                case "entries" -> entries();
-                case "search" -> searchAll();
+                case "entries" -> entries().thenApply(this::ifStillReadable);
+                case "search" -> searchAll().thenApply(this::ifStillReadable);
                 default ->
                         throw new RequestRefused(
                                 404, "not found; the paths under /api/v1/cluster/ are " + PATHS);
@@ -215,6 +215,12 @@ final class ClusterApi {
             } catch (IllegalArgumentException malformed) {
                 throw new RequestRefused(400, String.valueOf(malformed.getMessage()));
             }
+        }
+
+        /** The token may have lost its right during the read. */
+        private ObjectNode ifStillReadable(ObjectNode entries) {
+            requireRead(topic());
+            return entries;
         }
 
         private void requireRead(TopicMetadata topic) {

@@ -81,7 +81,7 @@ final class LiveFeed {
         Watch there =
                 consoles.computeIfPresent(
                         response, (key, watch) -> new Watch(newest, watch.mayLook()));
-        if (!response.closed() && there != null) {
+        if (!response.closed() && there != null && there.mayLook().getAsBoolean()) {
             response.write("data: " + picture + "\n\n");
         }
     }

@@ -44,6 +44,7 @@ final class RequestBatch {
     private final int entries;
     private @Nullable Reservation reservation;
     private long heldBytes;
+    private @Nullable DeliveryRights rights;
 
     RequestBatch(Verb.Group group, List<Request> requests) {
         this.group = group;
@@ -208,6 +209,16 @@ final class RequestBatch {
         return request instanceof Command command ? command.verb().group() : Verb.Group.READ_ONLY;
     }
 
+    /** Has each reply checked when it is written, which may be long after it was produced. */
+    void checkWith(DeliveryRights current) {
+        rights = current;
+    }
+
+    /** Whether a request that has started may still get data. Any thread may call. */
+    boolean allows(Command command) {
+        return rights == null || rights.allows(command);
+    }
+
     void settle(int index, Reply reply) {
         if (replies[index] != null) {
             throw new IllegalStateException("request " + index + " was answered twice");
@@ -256,7 +267,8 @@ final class RequestBatch {
             int index = written++;
             Reply reply = replies[index];
             replies[index] = null;
-            ReplyWriter.append(out, reply);
+            ReplyWriter.append(
+                    out, rights == null ? reply : rights.checked(requests.get(index), reply));
             if (reply instanceof Reply.Err
                     && requests.get(index) instanceof Refusal refusal
                     && refusal.closesConnection()) {

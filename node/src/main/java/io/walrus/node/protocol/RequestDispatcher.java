@@ -124,8 +124,11 @@ final class RequestDispatcher {
     void start(RequestBatch batch, Settle settle, Runnable afterwards) {
         starting = Thread.currentThread();
         try {
+            if (!isPeer && batch.group != Verb.Group.APPEND) {
+                batch.checkWith(new DeliveryRights(gate, services.access(), verbs));
+            }
             if (isAllowed(batch)) {
-                begin(batch.group, batch.requests, settle, afterwards);
+                begin(batch, batch.requests, settle, afterwards);
             } else {
                 startAllowed(batch, settle, afterwards);
             }
@@ -167,11 +170,7 @@ final class RequestDispatcher {
                 indexes.add(i);
             }
         }
-        begin(
-                batch.group,
-                allowed,
-                (at, reply) -> settle.settle(indexes.get(at), reply),
-                afterwards);
+        begin(batch, allowed, (at, reply) -> settle.settle(indexes.get(at), reply), afterwards);
     }
 
     private Optional<Reply> refusal(Request request) {
@@ -206,22 +205,23 @@ final class RequestDispatcher {
     }
 
     private void begin(
-            Verb.Group group, List<Request> requests, Settle settle, Runnable afterwards) {
-        if (group == Verb.Group.APPEND) {
+            RequestBatch batch, List<Request> requests, Settle settle, Runnable afterwards) {
+        if (batch.group == Verb.Group.APPEND) {
             new AppendBatcher(plane, isPeer, ownsBuffers, settle, work -> hop(work, afterwards))
                     .start(requests);
             return;
         }
-        if (group == Verb.Group.SHARED_CURSOR && !isPeer) {
+        Predicate<Command> isWanted = command -> !isLeft && batch.allows(command);
+        if (batch.group == Verb.Group.SHARED_CURSOR && !isPeer) {
             verbs.answerInOrder(
                     onTopics(requests),
-                    () -> !isLeft,
+                    isWanted,
                     (reply, index) -> deliver(index, reply, settle, afterwards));
             return;
         }
         for (int i = 0; i < requests.size(); i++) {
             int index = i;
-            ask(requests.get(i), reply -> deliver(index, reply, settle, afterwards));
+            ask(requests.get(i), isWanted, reply -> deliver(index, reply, settle, afterwards));
         }
     }
 
@@ -251,7 +251,7 @@ final class RequestDispatcher {
                 });
     }
 
-    private void ask(Request request, Consumer<Reply> answer) {
+    private void ask(Request request, Predicate<Command> isWanted, Consumer<Reply> answer) {
         if (request instanceof Refusal refusal) {
             answer.accept(refusal.toReply());
             return;
@@ -302,7 +302,7 @@ final class RequestDispatcher {
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
 
             case AUTH -> answer.accept(introduce(((Command.Auth) command).token()));
-            default -> route(command, answer);
+            default -> verbs.answer(command, isPeer, () -> isWanted.test(command), answer);
         }
     }
 

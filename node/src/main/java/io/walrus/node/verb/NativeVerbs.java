@@ -23,6 +23,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 
 /**
  * Answers the native verbs of the data plane, other than appends, with their replies. Any thread
@@ -111,14 +112,15 @@ public final class NativeVerbs {
      * Answers reads of shared cursors (GET, GETB, PEEK) that one client sent together, in order for
      * each topic, also while one of them waits for a leader.
      *
+     * @param isWanted whether the sender still waits for a request, and may have its entries
      * @param answers gets each reply with the index of its request
      */
     public void answerInOrder(
             List<Command.OnTopic> commands,
-            BooleanSupplier isConnected,
+            Predicate<Command> isWanted,
             ObjIntConsumer<Reply> answers) {
         BiConsumer<Command.OnTopic, Consumer<Reply>> cursor =
-                (command, answer) -> clients.ask(command, isConnected, answer);
+                (command, answer) -> clients.ask(command, () -> isWanted.test(command), answer);
         var readsByTopic = new LinkedHashMap<String, OrderedReads>();
         for (int i = 0; i < commands.size(); i++) {
             Command.OnTopic command = commands.get(i);

@@ -124,7 +124,9 @@ class PipelinedGetTest {
         node.plane
                 .verbs()
                 .answerInOrder(
-                        List.of(commands), () -> true, (reply, index) -> told.put(index, reply));
+                        List.of(commands),
+                        command -> true,
+                        (reply, index) -> told.put(index, reply));
         await().until(
                         () -> {
                             node.maintenance.tick();
