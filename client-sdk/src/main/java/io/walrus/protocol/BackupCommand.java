@@ -85,6 +85,29 @@ public sealed interface BackupCommand extends Command.OfBackups {
     }
 
     /**
+     * Like {@link Pause}, but replaces or ends only the pause of the same owner, so that backups
+     * can overlap. Below feature level 10, all requests count as those of one owner.
+     *
+     * @param owner a random positive number that identifies the run, or {@link #ANONYMOUS}
+     */
+    record OwnedPause(Pause pause, long owner) implements BackupCommand, Command.OnRecords {
+        /** The owner of every plain {@link Pause}. */
+        public static final long ANONYMOUS = 0;
+
+        public OwnedPause {
+            if (owner < 0) {
+                throw new IllegalArgumentException(
+                        "the owner of a pause must not be negative, got " + owner);
+            }
+        }
+
+        @Override
+        public String topic() {
+            return pause.topic();
+        }
+    }
+
+    /**
      * Returns stored entries like {@link Command.Raw}, from any node that holds the segment.
      *
      * <p>Read only up to the count that {@code SNAPSHOT} returned. The reply has at least one

@@ -48,8 +48,19 @@ final class BackupVerbs {
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "PAUSE <topic> <millis>",
-                    in -> new BackupCommand.Pause(in.name(), in.integer()),
+                    BackupVerbs::readPause,
                     (pause, out) -> out.number(pause.millis()));
+
+    static final VerbRow<BackupCommand.OwnedPause> PAUSEX =
+            new VerbRow<>(
+                    BackupCommand.OwnedPause.class,
+                    Effect.REPEATABLE,
+                    Group.REPLICATE,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.JSON,
+                    "PAUSEX <topic> <millis> <owner>",
+                    in -> new BackupCommand.OwnedPause(readPause(in), in.number()),
+                    (owned, out) -> out.number(owned.pause().millis()).number(owned.owner()));
 
     static final VerbRow<BackupCommand.Dump> DUMP =
             new VerbRow<>(
@@ -129,6 +140,10 @@ final class BackupVerbs {
                             write(compacted.load(), out.number(compacted.generation())));
 
     private BackupVerbs() {}
+
+    private static BackupCommand.Pause readPause(Arguments in) {
+        return new BackupCommand.Pause(in.name(), in.integer());
+    }
 
     private static BackupCommand.Dump readDump(Arguments in) {
         return new BackupCommand.Dump(in.name(), in.integer(), in.number(), in.integer());

@@ -512,7 +512,8 @@ public enum Verb {
             ReplyForm.JSON,
             "PREVIEW <topic> <changes>",
             in -> PreviewCommand.parse(in.name(), in.text()),
-            (preview, out) -> out.word(preview.text()));
+            (preview, out) -> out.word(preview.text())),
+    PAUSEX(BackupVerbs.PAUSEX);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -236,6 +236,8 @@ class RoundTripTest {
                 Combinators.combine(topic, segment, offset, small).as(BackupCommand.Dump::new),
                 topic.map(BackupCommand.SnapshotExtended::new),
                 topic.map(name -> new BackupCommand.Pause(name, 60_000)),
+                topic.map(name -> new BackupCommand.Pause(name, 0))
+                        .map(pause -> new BackupCommand.OwnedPause(pause, 7)),
                 Combinators.combine(topic, segment, offset, small)
                         .as(BackupCommand.Dump::new)
                         .map(dump -> new BackupCommand.DumpCompacted(dump, 7)),

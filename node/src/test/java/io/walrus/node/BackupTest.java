@@ -45,7 +45,7 @@ class BackupTest extends BackupFixture {
         String producer = "id " + epoch.getLong("producer") + " " + epoch.getInteger("epoch");
         source.run("TXCURSOR t reader 2 1 " + producer);
 
-        source.cli("backup " + backup, "PAUSE", () -> source.run("TXEND " + producer + " commit"))
+        source.cli("backup " + backup, "PAUSEX", () -> source.run("TXEND " + producer + " commit"))
                 .succeeded();
         // The other tests share this cluster.
         source.run("DELETE __group.0.transactions");

@@ -21,7 +21,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -77,6 +79,7 @@ final class BackupCalls implements AutoCloseable {
     }
 
     private final Link link;
+    private final long pauseOwner = ThreadLocalRandom.current().nextLong(1L << 62, Long.MAX_VALUE);
     private volatile boolean wasInterrupted;
 
     /** Opens another connection to the same servers. */
@@ -153,10 +156,25 @@ final class BackupCalls implements AutoCloseable {
                                                 new Reply.Err(
                                                         ErrorCode.UNKNOWN,
                                                         String.valueOf(failure.getMessage()))));
-        if (reply instanceof Reply.Err) {
+        if (reply instanceof Reply.Err && !isUnknownVerb(reply)) {
             wasInterrupted = true;
         }
         return reply;
+    }
+
+    /**
+     * Starts, renews or ends this run's pause. Version 0.3.0 knows only anonymous pauses.
+     *
+     * @param send returns {@code NO_COMMAND} instead of failing
+     */
+    Reply pause(String topic, int millis, Function<Command.OnTopic, Reply> send) {
+        var pause = new BackupCommand.Pause(topic, millis);
+        Reply reply = send.apply(new BackupCommand.OwnedPause(pause, pauseOwner));
+        return isUnknownVerb(reply) ? send.apply(pause) : reply;
+    }
+
+    private static boolean isUnknownVerb(Reply reply) {
+        return reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND;
     }
 
     void sleep(long millis) {

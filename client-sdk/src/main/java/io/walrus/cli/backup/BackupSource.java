@@ -75,13 +75,17 @@ final class BackupSource {
     /** Keeps new compaction passes from starting for as long as the partition is being read. */
     void pauseCompaction(Part part) {
         pausedNanos.put(part.id(), calls.nanoTime());
-        ask(part, new BackupCommand.Pause(wireName(part), PAUSE_MILLIS), REMOVED);
+        pause(part, PAUSE_MILLIS);
     }
 
     void resumeCompaction(Part part) {
         if (pausedNanos.remove(part.id()) != null) {
-            ask(part, new BackupCommand.Pause(wireName(part), 0), REMOVED);
+            pause(part, 0);
         }
+    }
+
+    private void pause(Part part, int millis) {
+        calls.pause(wireName(part), millis, request -> ask(part, request, REMOVED_OR_TOO_OLD));
     }
 
     /** Returns as many entries and holes as one reply holds, from at most this many offsets. */

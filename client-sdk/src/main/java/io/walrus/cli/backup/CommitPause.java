@@ -3,10 +3,11 @@ package io.walrus.cli.backup;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
-import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -22,6 +23,7 @@ final class CommitPause {
 
     private static final int PAUSE_MILLIS_MAX = 20_000;
     private static final int ATTEMPTS_MAX = 8;
+    private static final String TOPIC = Partition.of(TopicStates.TRANSACTIONS_TOPIC).name();
 
     /** Takes the snapshots of all partitions. It may be called again. */
     @FunctionalInterface
@@ -40,12 +42,13 @@ final class CommitPause {
     void during(Capture capture) throws IOException {
         for (int attempts = 1; ; attempts++) {
             // Retrying at once would hold back all commits for as long as one of them is stuck.
-            Reply before = calls.askOnce(request(pauseMillis));
+            Reply before = calls.pause(TOPIC, pauseMillis, calls::askOnce);
             if (before instanceof Reply.Json) {
                 runTimed(capture);
             }
-            Reply after = calls.call(request(0));
-            if (after.equals(before)) {
+            Reply after =
+                    calls.pause(TOPIC, 0, end -> calls.ask(end, Set.of(ErrorCode.NO_COMMAND)));
+            if (after instanceof Reply.Json && after.equals(before)) {
                 return;
             }
             if (attempts == ATTEMPTS_MAX) {
@@ -61,15 +64,11 @@ final class CommitPause {
         try {
             capture.run();
         } catch (IOException | RuntimeException failure) {
-            calls.askOnce(request(0));
+            calls.pause(TOPIC, 0, calls::askOnce);
             throw failure;
         }
         long tookMillis = TimeUnit.NANOSECONDS.toMillis(calls.nanoTime() - startNanos);
         pauseMillis = (int) Math.max(PAUSE_MILLIS_MIN, Math.min(PAUSE_MILLIS_MAX, 2 * tookMillis));
-    }
-
-    private static BackupCommand.Pause request(int millis) {
-        return new BackupCommand.Pause(Partition.of(TopicStates.TRANSACTIONS_TOPIC).name(), millis);
     }
 
     private static CliFailure gaveUp(Reply paused) {
@@ -79,7 +78,7 @@ final class CommitPause {
                         : "the pause ended before all partitions had answered";
         return new CliFailure(
                 ExitCode.REFUSED,
-                "commits could not be paused in %d attempts (%s), so no snapshot was made; check 'walrus cluster health' and 'walrus transaction list', and run one backup at a time"
+                "commits could not be paused in %d attempts (%s), so no snapshot was made; check 'walrus cluster health' and 'walrus transaction list'"
                         .formatted(ATTEMPTS_MAX, cause));
     }
 }

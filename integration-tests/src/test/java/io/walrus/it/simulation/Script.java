@@ -122,7 +122,7 @@ final class Script {
     /** Begins no pass of compaction for this long; 0 ends the pause. */
     void pauseCleaners(String topic, long millis) {
         var partition = StoredTopic.of(cluster.consensus.state().topic(topic).orElseThrow());
-        cluster.serving().forEach(node -> node.plane().cleaner().pause(partition, millis));
+        cluster.serving().forEach(node -> node.plane().cleaner().pause(partition, 0, millis));
     }
 
     void backUp(Path dir) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
@@ -11,6 +12,7 @@ import io.walrus.node.storage.EntryHeader;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
@@ -53,6 +55,30 @@ final class ScriptedCleanerTest {
                     TopicMetadata settled = topic(script);
                     time.runFor(60_000);
                     assertThat(topic(script)).isEqualTo(settled);
+                });
+    }
+
+    @Test
+    void compactionResumesWhenTheLastPauseEnds() {
+        run(
+                Map.of(),
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    var begin = new BackupCommand.Pause(TOPIC, 60_000);
+                    var end = new BackupCommand.Pause(TOPIC, 0);
+                    script.clients.insist(new BackupCommand.OwnedPause(begin, 1));
+                    script.clients.insist(new BackupCommand.OwnedPause(begin, 2));
+                    put(script, "a=1", "a=2");
+                    roll(script);
+
+                    script.clients.insist(new BackupCommand.OwnedPause(end, 2));
+                    script.clients.insist(end);
+                    time.runFor(3_000);
+                    assertThat(stored(script)).containsExactly("0 a=1", "1 a=2");
+
+                    script.clients.insist(new BackupCommand.OwnedPause(end, 1));
+                    time.runFor(3_000);
+                    assertThat(stored(script)).containsExactly("1 a=2");
                 });
     }
 

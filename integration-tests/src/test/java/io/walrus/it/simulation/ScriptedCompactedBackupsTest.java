@@ -117,7 +117,7 @@ final class ScriptedCompactedBackupsTest {
                         clients.insist(new Command.Delete(COPY));
                     }
 
-                    assertThat(verbs).contains(Verb.PAUSE, Verb.DUMPX);
+                    assertThat(verbs).contains(Verb.PAUSEX, Verb.DUMPX);
                     time.runFor(10_000);
                     assertThat(values(clients, TOPIC)).hasSameSizeAs(tableOf(log).keySet());
                 });

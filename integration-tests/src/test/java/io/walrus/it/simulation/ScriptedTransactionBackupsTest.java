@@ -11,6 +11,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicKind;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.RecordCommand;
@@ -115,7 +116,7 @@ final class ScriptedTransactionBackupsTest {
                     var producer = new ScriptedProducer(script, "id");
                     appendToBoth(producer, "a");
                     var backup = new SteppedBackup(script.clients);
-                    backup.runTo(Verb.PAUSE, Verb.SNAPX, Verb.SNAPX);
+                    backup.runTo(Verb.PAUSEX, Verb.SNAPX, Verb.SNAPX);
                     script.cluster.machines.forEach(Machine::kill);
                     script.cluster.machines.forEach(Machine::start);
                     producer.commit();
@@ -130,10 +131,10 @@ final class ScriptedTransactionBackupsTest {
                 script -> {
                     var producer = new ScriptedProducer(script, "id");
                     var backup = new SteppedBackup(script.clients);
-                    backup.runTo(Verb.PAUSE);
+                    backup.runTo(Verb.PAUSEX);
                     appendToBoth(producer, "a");
                     producer.commit();
-                    backup.runTo(Verb.PAUSE, Verb.DUMP);
+                    backup.runTo(Verb.PAUSEX, Verb.DUMP);
                     appendToBoth(producer, "b");
                     producer.commit();
                     script.compact();
@@ -150,7 +151,7 @@ final class ScriptedTransactionBackupsTest {
                 script -> {
                     var producer = new ScriptedProducer(script, "id");
                     var backup = new SteppedBackup(script.clients);
-                    backup.runTo(Verb.PAUSE);
+                    backup.runTo(Verb.PAUSEX);
                     script.clients.insist(new Command.Delete(OTHER));
                     script.clients.insist(new Command.Register(OTHER));
                     appendToBoth(producer, "a");
@@ -168,7 +169,7 @@ final class ScriptedTransactionBackupsTest {
                     var producer = new ScriptedProducer(script, "id");
                     appendToBoth(producer, "a");
                     var backup = new SteppedBackup(script.clients);
-                    backup.runTo(Verb.PAUSE, Verb.SNAPX);
+                    backup.runTo(Verb.PAUSEX, Verb.SNAPX);
                     var end = new TransactionCommand.End(producer.epoch(), true);
                     Future<Reply> commit = script.clients.connect().send(end);
                     script.append(List.of("plain"));
@@ -183,6 +184,53 @@ final class ScriptedTransactionBackupsTest {
                     time.runFor(300);
                     assertThat(commit.result()).isInstanceOf(Reply.Json.class);
                     assertThat(backup.finish()).isEqualTo(DONE);
+                });
+    }
+
+    @Test
+    void runCannotEndThePauseOfAnother(@TempDir Path otherDir) {
+        run(
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    var producer = new ScriptedProducer(script, "id");
+                    appendToBoth(producer, "a");
+                    var first = new SteppedBackup(script.clients);
+                    first.runTo(Verb.PAUSEX, Verb.SNAPX);
+                    dir = otherDir;
+                    assertThat(new SteppedBackup(script.clients).finish()).isEqualTo(DONE);
+
+                    Future<Reply> commit =
+                            script.clients
+                                    .connect()
+                                    .send(new TransactionCommand.End(producer.epoch(), true));
+                    time.runFor(300);
+                    assertThat(commit.isComplete()).isFalse();
+                    assertThat(first.finish()).isEqualTo(DONE);
+                    time.runFor(300);
+                    assertThat(commit.result()).isInstanceOf(Reply.Json.class);
+                });
+    }
+
+    @Test
+    void runPausesANodeThatKnowsNoOwners() {
+        run(
+                script -> {
+                    Clients clients = script.clients;
+                    var producer = new ScriptedProducer(script, "id");
+                    appendToBoth(producer, "a");
+                    producer.commit();
+                    Future<Reply> unknown =
+                            Future.succeededFuture(
+                                    new Reply.Err(ErrorCode.NO_COMMAND, "no such command"));
+                    Future<Result> backup =
+                            start(
+                                    clients,
+                                    command ->
+                                            command.verb() == Verb.PAUSEX
+                                                    ? unknown
+                                                    : clients.connect().send(command));
+                    assertThat(clients.await(backup)).isEqualTo(DONE);
+                    assertCopies(script, "a");
                 });
     }
 
@@ -204,7 +252,7 @@ final class ScriptedTransactionBackupsTest {
                             start(
                                     clients,
                                     command ->
-                                            command.verb() == Verb.PAUSE && reached.tryComplete()
+                                            command.verb() == Verb.PAUSEX && reached.tryComplete()
                                                     ? gate.future()
                                                             .compose(
                                                                     open ->
@@ -243,7 +291,7 @@ final class ScriptedTransactionBackupsTest {
                     clients.insist(new GroupCommand.Set(TOPIC, "workers", 1, 0, 0, "dead"));
                     var producer = new ScriptedProducer(script, "id");
                     var backup = new SteppedBackup(clients);
-                    backup.runTo(Verb.PAUSE);
+                    backup.runTo(Verb.PAUSEX);
                     workOnOneEntry(clients, producer);
                     producer.commit();
                     workOnOneEntry(clients, producer);

@@ -2,6 +2,7 @@ package io.walrus.node.backup;
 
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.TopicKind;
@@ -14,33 +15,39 @@ import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.IntFunction;
-import java.util.function.ObjLongConsumer;
 
 /**
- * Answers PAUSE, for commits or for the compaction of a partition. For the latter, every node is
- * told, because the partition's cleaner may move. Only the progress of a backup depends on a pause,
- * and never its consistency, so a node that does not answer is ignored. Any thread may call;
- * nothing blocks.
+ * Answers PAUSE and PAUSEX, for commits or for the compaction of a partition. For the latter, every
+ * node is told, because the partition's cleaner may move. Only the progress of a backup depends on
+ * a pause, and never its consistency, so a node that does not answer is ignored. Any thread may
+ * call; nothing blocks.
  */
 public final class BackupPauses {
+
+    /** Keeps this node from starting a compaction pass of a partition. */
+    @FunctionalInterface
+    public interface Compaction {
+        void pause(StoredTopic partition, long owner, long millis);
+    }
+
+    /** Holds back all commits, and returns their mark. */
+    @FunctionalInterface
+    public interface Commits {
+        Future<List<Long>> pause(long owner, int millis);
+    }
 
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final PeerLinks peers;
-    private final ObjLongConsumer<StoredTopic> cleaner;
-    private final IntFunction<Future<List<Long>>> commits;
+    private final Compaction cleaner;
+    private final Commits commits;
 
-    /**
-     * @param cleaner keeps this node from starting a pass of a partition for some milliseconds
-     * @param commits holds back all commits for some milliseconds, and returns their mark
-     */
     public BackupPauses(
             LeaseHolder self,
             MetadataService metadata,
             PeerLinks peers,
-            ObjLongConsumer<StoredTopic> cleaner,
-            IntFunction<Future<List<Long>>> commits) {
+            Compaction cleaner,
+            Commits commits) {
         this.self = self;
         this.metadata = metadata;
         this.peers = peers;
@@ -49,17 +56,21 @@ public final class BackupPauses {
     }
 
     public CompletionStage<Reply> pause(
-            StoredTopic topic, BackupCommand.Pause pause, boolean isForwarded) {
+            StoredTopic topic, BackupCommand.OwnedPause owned, boolean isForwarded) {
+        boolean allKnowOwners = metadata.view().featureLevel() >= FeatureLevel.SAFEGUARDS;
+        long owner = allKnowOwners ? owned.owner() : BackupCommand.OwnedPause.ANONYMOUS;
+        BackupCommand.Pause pause = owned.pause();
         if (TopicKind.of(topic.name()) == TopicKind.TRANSACTIONS) {
-            return commits.apply(pause.millis())
+            return commits.pause(owner, pause.millis())
                     .<Reply>map(mark -> new Reply.Json(JsonObject.of("mark", mark).encode()))
                     .toCompletionStage();
         }
-        cleaner.accept(topic, pause.millis());
+        cleaner.pause(topic, owner, pause.millis());
+        var forwarded = new PinnedCommand(topic.id(), 0, allKnowOwners ? owned : pause);
         var answers = new ArrayList<Future<Reply>>();
         for (NodeMetadata node : metadata.view().nodes().values()) {
             if (!isForwarded && node.id() != self.nodeId()) {
-                answers.add(peers.askBriefly(node, new PinnedCommand(topic.id(), 0, pause)));
+                answers.add(peers.askBriefly(node, forwarded));
             }
         }
         return Future.join(answers)

@@ -17,6 +17,7 @@ import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Pauses;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
 import io.walrus.node.task.TopicFailure;
@@ -80,8 +81,8 @@ public final class Cleaner {
     private final SerialTask rounds = new SerialTask(this::checkNext);
     private final Map<String, Failing> failing = new ConcurrentSkipListMap<>();
 
-    /** The monotonic time until which no pass of a partition begins. */
-    private final Map<StoredTopic, Long> paused = new ConcurrentHashMap<>();
+    /** No pass of a partition begins while it is paused. */
+    private final Map<StoredTopic, Pauses> paused = new ConcurrentHashMap<>();
 
     /** The due partitions that have not had their turn yet; used by one round at a time. */
     private Iterator<String> turn = Collections.emptyIterator();
@@ -134,7 +135,7 @@ public final class Cleaner {
 
     /** Call it periodically, because nodes go down and return without a change of the metadata. */
     public void monitor() {
-        paused.values().removeIf(until -> until <= clock.monotonicMillis());
+        paused.values().removeIf(all -> all.remainingMillis(clock.monotonicMillis()) == 0);
         futureDates.keepOnly(node.metadata().view());
         Set<Integer> live = node.liveNodes().get();
         if (!live.equals(knownLive)) {
@@ -150,9 +151,11 @@ public final class Cleaner {
         return ticker;
     }
 
-    /** Begins no pass of a partition for this long. It replaces an earlier pause. */
-    public void pause(StoredTopic partition, long millis) {
-        paused.put(partition, clock.monotonicMillis() + millis);
+    /** Begins no pass of a partition for this long. It replaces the owner's earlier pause. */
+    public void pause(StoredTopic partition, long owner, long millis) {
+        long until = clock.monotonicMillis() + millis;
+        paused.compute(
+                partition, (same, all) -> (all == null ? Pauses.NONE : all).with(owner, until));
         due.wake(partition.name());
         ticker.request();
     }
@@ -264,7 +267,9 @@ public final class Cleaner {
         if (!isEnabled(topic)) {
             return AFTER_A_CHANGE;
         }
-        waitMillis = paused.getOrDefault(StoredTopic.of(topic), 0L) - clock.monotonicMillis();
+        waitMillis =
+                paused.getOrDefault(StoredTopic.of(topic), Pauses.NONE)
+                        .remainingMillis(clock.monotonicMillis());
         if (waitMillis > 0 || !clock.isConfirmed()) {
             return in(Math.max(waitMillis, RETRY_MILLIS_MIN));
         }

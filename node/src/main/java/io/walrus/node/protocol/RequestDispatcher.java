@@ -201,6 +201,7 @@ final class RequestDispatcher {
         return kind.isInternal()
                 && command.verb().effect() != Verb.Effect.NONE
                 && command.verb() != Verb.PAUSE
+                && command.verb() != Verb.PAUSEX
                 && !(command.verb() == Verb.DELETE && kind.mayBeDeletedByClients());
     }
 

@@ -1,5 +1,6 @@
 package io.walrus.node.transaction;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.walrus.protocol.TransactionalProducer;
@@ -49,7 +50,9 @@ sealed interface CoordinatorRequest {
     record Describe(@Nullable String id, long number, boolean withIdle)
             implements CoordinatorRequest {}
 
-    record Pause(int millis) implements CoordinatorRequest {}
+    /** The anonymous owner is omitted, because version 0.3.0 refuses the field. */
+    record Pause(int millis, @JsonInclude(JsonInclude.Include.NON_DEFAULT) long owner)
+            implements CoordinatorRequest {}
 
     /**
      * Waits for the markers of all commits. It is not part of a pause, which each retry would

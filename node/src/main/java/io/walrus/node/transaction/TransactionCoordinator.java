@@ -9,6 +9,7 @@ import io.walrus.node.coordinator.StateLog;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.InTransaction;
+import io.walrus.node.task.Pauses;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.transaction.Holder.Result;
 import io.walrus.node.transaction.TransactionRecord.Decided;
@@ -62,7 +63,7 @@ final class TransactionCoordinator implements Coordinator {
 
     private final List<TransactionRecord> unwritten = new ArrayList<>();
     private final List<Runnable> afterUnlock = new ArrayList<>();
-    private long pausedUntilNanos;
+    private Pauses pauses = Pauses.NONE;
 
     /** Changes with each commit and each term. */
     private long commitMark;
@@ -89,7 +90,6 @@ final class TransactionCoordinator implements Coordinator {
         this.scheduler = scheduler;
         this.wake = wake;
         this.rules = new TransactionRules(index, state, view, clockMillis, scheduler::nanoTime);
-        this.pausedUntilNanos = scheduler.nanoTime();
         this.commitMark = rules.nextNumber();
     }
 
@@ -125,7 +125,7 @@ final class TransactionCoordinator implements Coordinator {
             return finished(state.unfinishedOf(join.producer().id())).map(number);
         }
         if (request instanceof CoordinatorRequest.End end) {
-            if (end.commits() && pausedUntilNanos - scheduler.nanoTime() > 0) {
+            if (end.commits() && pauses.remainingMillis(monotonicMillis()) > 0) {
                 throw Reason.CHANGED.refusal("commits are paused briefly for a backup; try again");
             }
             if (end.commits()) {
@@ -156,7 +156,8 @@ final class TransactionCoordinator implements Coordinator {
                             .toArray(Long[]::new));
         }
         if (request instanceof CoordinatorRequest.Pause pause) {
-            return pause(pause.millis());
+            pauses = pauses.with(pause.owner(), monotonicMillis() + pause.millis());
+            return Future.succeededFuture(commitMark);
         }
         if (request instanceof CoordinatorRequest.AwaitCommits) {
             return finished(
@@ -176,9 +177,8 @@ final class TransactionCoordinator implements Coordinator {
         return found.map(one -> one.state).orElse(State.EMPTY);
     }
 
-    private Future<Long> pause(int millis) {
-        pausedUntilNanos = scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        return Future.succeededFuture(commitMark);
+    private long monotonicMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime());
     }
 
     synchronized List<TransactionReport> describe(CoordinatorRequest.Describe wanted) {

@@ -249,23 +249,23 @@ public final class Transactions implements Participants.Coordinators {
 
     /**
      * Holds back all commits for a time, and completes when the earlier ones have taken effect
-     * everywhere. A time of 0 resumes them.
+     * everywhere. A time of 0 ends the owner's pause.
      *
      * @return a mark. If two calls return equal marks, nothing was committed between them
      */
-    public Future<List<Long>> pauseCommits(int millis) {
-
+    public Future<List<Long>> pauseCommits(long owner, int millis) {
+        var request = new CoordinatorRequest.Pause(millis, owner);
         return Future.all(
                         IntStream.range(0, COORDINATORS)
-                                .mapToObj(index -> orIfUnused(pause(index, millis), () -> 0L))
+                                .mapToObj(index -> orIfUnused(pause(index, request), () -> 0L))
                                 .toList())
                 .map(all -> all.<Long>list());
     }
 
-    private Future<Long> pause(int coordinator, int millis) {
-        Future<Long> paused = call(coordinator, new CoordinatorRequest.Pause(millis), Long.class);
+    private Future<Long> pause(int coordinator, CoordinatorRequest.Pause request) {
+        Future<Long> paused = call(coordinator, request, Long.class);
         var await = new CoordinatorRequest.AwaitCommits();
-        return millis == 0
+        return request.millis() == 0
                 ? paused
                 : paused.compose(mark -> call(coordinator, await, Boolean.class).map(mark));
     }

@@ -35,6 +35,13 @@ final class BackupHandlers {
     }
 
     void pause(TopicMetadata topic, BackupCommand.Pause pause, RoutedRequest request) {
+        pauseOwned(
+                topic,
+                new BackupCommand.OwnedPause(pause, BackupCommand.OwnedPause.ANONYMOUS),
+                request);
+    }
+
+    void pauseOwned(TopicMetadata topic, BackupCommand.OwnedPause pause, RoutedRequest request) {
         answer(request, pauses.pause(StoredTopic.of(topic), pause, request.isForwarded()));
     }
 

@@ -150,6 +150,7 @@ public final class RequestHandlers {
         on(BackupCommand.Snapshot.class, backups::snapshot);
         on(BackupCommand.SnapshotExtended.class, backups::snapshot);
         on(BackupCommand.Pause.class, backups::pause);
+        on(BackupCommand.OwnedPause.class, backups::pauseOwned);
         on(BackupCommand.Dump.class, backups::dump);
         on(BackupCommand.DumpCompacted.class, backups::dumpCompacted);
         on(BackupCommand.Digest.class, backups::digest);
