@@ -42,6 +42,14 @@ final class KafkaConnection implements FrameReader.Owner {
     /** Lets a last reply reach the client, since a close with unread bytes resets the socket. */
     private static final long LINGER_MILLIS = 100;
 
+    /**
+     * After this much silence, a librdkafka producer that is sending offsets is disconnected. If
+     * its group's coordinator has left the list of brokers, it ignores its timeout, and looks for
+     * the new one only when one of its connections opens or closes. A producer that was merely slow
+     * reconnects, and keeps its transaction.
+     */
+    private static final long OFFSETS_SILENCE_MILLIS = 5_000;
+
     /** A request that has started. It does not keep its frame, whose memory is released first. */
     private static final class Exchange {
         final int length;
@@ -356,6 +364,10 @@ final class KafkaConnection implements FrameReader.Owner {
                 && isOver(activeNanos, options.idleMillis(), now)) {
             // Kafka clients expect this, and reconnect when they have a request.
             shared.counts().late();
+            abort();
+        } else if (runner.isLibrdkafkaSendingOffsets()
+                && isIdle()
+                && isOver(activeNanos, OFFSETS_SILENCE_MILLIS, now)) {
             abort();
         }
     }

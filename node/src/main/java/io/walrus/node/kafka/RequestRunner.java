@@ -86,6 +86,7 @@ final class RequestRunner {
     private final ListenerName listener;
     private final Consumer<ProduceResponseData> onJavaProduceReply;
     private ClientInformation library = ClientInformation.EMPTY;
+    private boolean isLibrdkafkaSendingOffsets;
 
     RequestRunner(
             ApiTable apis,
@@ -271,8 +272,21 @@ final class RequestRunner {
         return authentication.refusal().map(Result::close).orElse(null);
     }
 
+    /**
+     * Whether the client is librdkafka, and has added a group to a transaction that it has not
+     * ended.
+     */
+    boolean isLibrdkafkaSendingOffsets() {
+        return isLibrdkafkaSendingOffsets;
+    }
+
     private CompletionStage<KafkaReply> handle(KafkaRequest request) {
         ApiKeys key = request.body().apiKey();
+        if (key == ApiKeys.ADD_OFFSETS_TO_TXN) {
+            isLibrdkafkaSendingOffsets = ClientLibrary.of(request) == ClientLibrary.LIBRDKAFKA;
+        } else if (key == ApiKeys.END_TXN || key == ApiKeys.INIT_PRODUCER_ID) {
+            isLibrdkafkaSendingOffsets = false;
+        }
         Optional<KafkaApi> api = apis.find(key, request.version());
         if (api.isEmpty()) {
             return CompletableFuture.failedStage(
