@@ -226,9 +226,7 @@ final class KafkaLink {
                     () ->
                             "node %d answers Kafka: %s"
                                     .formatted(nodeId, KafkaMember.withoutIds(reply.toString())));
-            // EndTxn uses this code for a forgotten outcome, and its sender checks it.
-            if ((reply.apiKey() != ApiKeys.END_TXN
-                            && reply.errorCounts().containsKey(Errors.UNKNOWN_SERVER_ERROR))
+            if (reply.errorCounts().containsKey(Errors.UNKNOWN_SERVER_ERROR)
                     || (expectsNoErrors && showsFailure(reply))) {
                 time.fail("node %d answered with %s".formatted(nodeId, reply));
             }

@@ -239,9 +239,6 @@ final class KafkaTransactor implements TransactionClient.Protocol {
                                                     reply.map(code)
                                                             .map(Errors::forCode)
                                                             .orElse(Errors.NETWORK_EXCEPTION);
-                                            if (error == Errors.UNKNOWN_SERVER_ERROR) {
-                                                clients.time.fail("no outcome for " + request);
-                                            }
                                             hasStrayRequest |= error != Errors.NONE;
                                             return new Answer<>(error, reply);
                                         });

@@ -77,7 +77,11 @@ final class ScriptedKafkaProducer {
     }
 
     Errors commitOffset(long offset, int version) {
-        var request = requests().commitOffset(TOPIC, offset);
+        return commitOffset(TOPIC, offset, version);
+    }
+
+    Errors commitOffset(String topic, long offset, int version) {
+        var request = requests().commitOffset(topic, offset);
         var reply = call(groupCoordinator(), request, version, TxnOffsetCommitResponseData.class);
         return Errors.forCode(reply.topics().get(0).partitions().get(0).errorCode());
     }
@@ -128,7 +132,7 @@ final class ScriptedKafkaProducer {
         return Errors.forCode(reply.errorCode());
     }
 
-    private KafkaTransactionRequests requests() {
+    KafkaTransactionRequests requests() {
         return new KafkaTransactionRequests(ID, GROUP, producerId, epoch);
     }
 

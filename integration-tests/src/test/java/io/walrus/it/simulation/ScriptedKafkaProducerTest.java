@@ -21,6 +21,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.junit.jupiter.api.Test;
@@ -84,6 +85,8 @@ final class ScriptedKafkaProducerTest {
                     assertThat(producer.end(true, 3)).isEqualTo(Errors.INVALID_TXN_STATE);
                     for (boolean commits : List.of(false, true)) {
                         assertThat(producer.produce("early", 11))
+                                .isEqualTo(Errors.TRANSACTION_ABORTABLE);
+                        assertThat(producer.produce("early", 10))
                                 .isEqualTo(Errors.INVALID_TXN_STATE);
                         assertThat(producer.addPartitions(0)).containsExactly(NONE);
                         assertThat(producer.produce("commits=" + commits, 11)).isEqualTo(NONE);
@@ -94,6 +97,8 @@ final class ScriptedKafkaProducerTest {
                         assertThat(producer.end(commits, 3)).isEqualTo(NONE);
                         assertThat(producer.end(!commits, 3)).isEqualTo(Errors.INVALID_TXN_STATE);
                         time.runFor(100);
+                        assertThat(producer.commitOffset(8, 4))
+                                .isEqualTo(Errors.TRANSACTION_ABORTABLE);
                         assertThat(producer.commitOffset(8, 3)).isEqualTo(Errors.INVALID_TXN_STATE);
                         assertThat(producer.stableOffset()).isEqualTo(commits ? 7L : -1L);
                     }
@@ -153,6 +158,48 @@ final class ScriptedKafkaProducerTest {
                     assertThat(saved.end(true, 1)).isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
                     assertThat(saved.end(true, 3)).isEqualTo(Errors.PRODUCER_FENCED);
                     assertThat(saved.end(true, 5)).isEqualTo(Errors.PRODUCER_FENCED);
+                });
+    }
+
+    @Test
+    void offsetOfAnUnknownTopicOpensNoTransaction() {
+        run(
+                (script, ports, producer) -> {
+                    producer.groupCoordinator();
+                    time.runFor(200);
+
+                    for (int version : List.of(3, 5)) {
+                        assertThat(producer.commitOffset("absent", 7, version))
+                                .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+                    }
+                    assertThat(producer.end(true, 5)).isEqualTo(Errors.INVALID_TXN_STATE);
+                });
+    }
+
+    @Test
+    void onlyLibrdkafkaIsDisconnectedWhenItFallsSilentAfterAddingOffsets() {
+        run(
+                (script, ports, producer) -> {
+                    var requests = producer.requests();
+                    KafkaLink finished = ports.connect(1).as(KafkaLink.LIBRDKAFKA);
+                    KafkaLink silent = ports.connect(1).as(KafkaLink.LIBRDKAFKA);
+                    KafkaLink other = ports.connect(1).as(KafkaLink.JAVA);
+                    send(script, finished, requests.addOffsets(), requests.end(false));
+                    send(
+                            script,
+                            silent,
+                            requests.addOffsets(),
+                            requests.addPartitions(TOPIC, List.of(0)));
+                    send(script, other, requests.addOffsets());
+
+                    time.runFor(4_000);
+                    assertThat(silent.isOpen()).isTrue();
+                    time.runFor(3_000);
+
+                    assertThat(List.of(finished, silent, other))
+                            .map(KafkaLink::isOpen)
+                            .containsExactly(true, false, true);
+                    assertThat(producer.end(true, 3)).isEqualTo(NONE);
                 });
     }
 
@@ -278,6 +325,12 @@ final class ScriptedKafkaProducerTest {
                     time.runFor(500);
                     assertThat(script.read(script.cluster.machine(1))).containsExactly("a");
                 });
+    }
+
+    private static void send(Script script, KafkaLink link, ApiMessage... requests) {
+        for (ApiMessage request : requests) {
+            assertThat(script.clients.await(link.send(request, 0, ApiMessage.class))).isPresent();
+        }
     }
 
     private long eventsDuring(long millis) {

@@ -4,11 +4,15 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.Optional;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** Translates the producers and the refusals of transactions for all APIs that take part in one. */
 public final class KafkaTransactions {
+
+    private static final int PRODUCE_VERSION_WITH_ABORTABLE = 11;
+    private static final int COMMIT_VERSION_WITH_ABORTABLE = 4;
 
     private KafkaTransactions() {}
 
@@ -60,5 +64,19 @@ public final class KafkaTransactions {
         return code == ErrorCode.AT_LIMIT
                 ? Optional.of(Errors.TRANSACTION_ABORTABLE)
                 : errorOf(code);
+    }
+
+    /**
+     * Adapts the error of a Produce or TxnOffsetCommit to its version. As in Kafka, a newer client
+     * may abort and continue after using a partition or group that it has not added.
+     */
+    public static Errors abortableIfKnown(KafkaRequest request, Errors error) {
+        int firstVersion =
+                request.body().apiKey() == ApiKeys.PRODUCE
+                        ? PRODUCE_VERSION_WITH_ABORTABLE
+                        : COMMIT_VERSION_WITH_ABORTABLE;
+        return error == Errors.INVALID_TXN_STATE && request.version() >= firstVersion
+                ? Errors.TRANSACTION_ABORTABLE
+                : error;
     }
 }

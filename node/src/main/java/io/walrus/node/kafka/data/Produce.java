@@ -376,6 +376,10 @@ final class Produce {
                     transactionalId() == null
                             ? Errors.UNKNOWN_SERVER_ERROR
                             : KafkaTransactions.errorOfChange(code)
+                                    .map(
+                                            error ->
+                                                    KafkaTransactions.abortableIfKnown(
+                                                            request, error))
                                     .orElse(Errors.UNKNOWN_SERVER_ERROR);
         };
     }

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
@@ -51,10 +50,6 @@ final class TransactionalCommits {
         if (data.groupId().isEmpty()) {
             throw Errors.INVALID_GROUP_ID.exception();
         }
-        Function<Shard, CompletionStage<TxnOffsetCommitResponseData>> work =
-                shard ->
-                        shard.enlist(producer, request.version() >= VERSION_THAT_JOINS)
-                                .thenCompose(enlisted -> commit(shard, request, enlisted));
         // The client may have learned of a new topic or partition from another node.
         CompletionStage<Boolean> known =
                 data.topics().stream().allMatch(this::isKnown)
@@ -66,18 +61,38 @@ final class TransactionalCommits {
                                         ApiKeys.TXN_OFFSET_COMMIT,
                                         data.groupId(),
                                         request.rights()::mayRead,
-                                        work))
+                                        shard -> enlistAndCommit(shard, request, producer)))
                 .exceptionally(
                         failure ->
                                 TxnOffsetCommitRequest.getErrorResponse(
-                                        data, errorOf(failure, request.version())));
+                                        data, errorOf(failure, request)));
     }
 
-    private static Errors errorOf(Throwable failure, int version) {
+    /** As in Kafka, a request without any usable partition does not open a transaction. */
+    private CompletionStage<TxnOffsetCommitResponseData> enlistAndCommit(
+            Shard shard, KafkaRequest request, TransactionalProducer producer) {
+        var refusal = new TxnOffsetCommitResponse.Builder();
+        for (var topic : request.data(TxnOffsetCommitRequestData.class).topics()) {
+            OffsetApis.Found found =
+                    offsets.find(topic.name(), Uuid.ZERO_UUID, request.rights()::mayRead);
+            for (TxnOffsetCommitRequestPartition sent : topic.partitions()) {
+                Errors error = found.errorOf(sent.partitionIndex());
+                if (error == Errors.NONE) {
+                    return shard.enlist(producer, request.version() >= VERSION_THAT_JOINS)
+                            .thenCompose(enlisted -> commit(shard, request, enlisted));
+                }
+                refusal.addPartition(topic.name(), sent.partitionIndex(), error);
+            }
+        }
+        return CompletableFuture.completedStage(refusal.build().data());
+    }
+
+    private static Errors errorOf(Throwable failure, KafkaRequest request) {
         Errors error = Errors.forException(failure);
-        return error == Errors.COORDINATOR_LOAD_IN_PROGRESS && version < VERSION_WITH_LOADING
+        return error == Errors.COORDINATOR_LOAD_IN_PROGRESS
+                        && request.version() < VERSION_WITH_LOADING
                 ? Errors.COORDINATOR_NOT_AVAILABLE
-                : error;
+                : KafkaTransactions.abortableIfKnown(request, error);
     }
 
     private boolean isKnown(TxnOffsetCommitRequestTopic topic) {
