@@ -362,6 +362,15 @@ public final class TopicExportCommand implements Runnable {
         }
     }
 
+    private void writeLine(byte[] line, OutputStream out) throws IOException {
+        if (out.equals(root().streams().out())) {
+            new EntryWriter(root().streams()).write(line, 0);
+        } else {
+            out.write(line);
+            out.write('\n');
+        }
+    }
+
     /** Returns the number of entries. */
     private long write(ServerConnection connection, Range range, String subject, OutputStream out)
             throws IOException {
@@ -390,8 +399,8 @@ public final class TopicExportCommand implements Runnable {
             for (; next.isPresent(); next = entries.take(), count++) {
                 EntryLine line = EntryLine.of(next.get().place(), next.get().stored(), partition);
                 hasTimes &= line.time() != null;
-                out.write((mayBeRenumbered ? line.writeWithOffset() : line.write()).getBytes());
-                out.write('\n');
+                writeLine(
+                        (mayBeRenumbered ? line.writeWithOffset() : line.write()).getBytes(), out);
             }
         }
         if (hasMissed.get()) {

@@ -37,6 +37,7 @@ class TerminalOutputTest {
                 "fetch prices 1 0",
                 "table prices",
                 "table prices -o json",
+                "topic export prices -"
             })
     void terminalGetsNoControlCharacters(String command) {
         assertThat(run(command, true))
