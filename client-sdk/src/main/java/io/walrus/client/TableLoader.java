@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.VerbClient.StableOffsets;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * up to date for that long. The loader then scans the topic again, and removes the keys that no
  * longer have a value there. The scan needs no second table, and has no deadline of its own.
  */
-final class TableLoader {
+final class TableLoader implements TableReadAhead.Owner {
 
     /** How far the table has come in one partition. */
     private static final class Progress {
@@ -35,9 +36,11 @@ final class TableLoader {
         long next;
 
         /**
-         * Whether the last entry had a topic offset, so that none after {@link #next} is applied.
+         * The place of the last entry if it had no topic offset, and so may be after {@link #next}.
          */
-        boolean isExact = true;
+        @Nullable Place unnumbered;
+
+        @Nullable TableReadAhead ahead;
 
         long start;
 
@@ -77,6 +80,8 @@ final class TableLoader {
 
     private @Nullable TopicReader scanner;
     private @Nullable Throwable stopCause;
+    private Handler<Throwable> onFailure = failure -> {};
+    private volatile boolean isPaused;
 
     /**
      * @param state the topic's STATE, whose id binds the loader to that topic
@@ -96,8 +101,14 @@ final class TableLoader {
                                 .setRetriesMax(Integer.MAX_VALUE));
     }
 
-    TopicReader reader() {
-        return reader;
+    /** Any thread may call. */
+    void setPaused(boolean paused) {
+        isPaused = paused;
+        if (paused) {
+            reader.pause();
+        } else {
+            reader.resume();
+        }
     }
 
     int partitionCount() {
@@ -105,6 +116,7 @@ final class TableLoader {
     }
 
     void start(Handler<Throwable> onFailure) {
+        this.onFailure = onFailure;
         reader.exceptionHandler(onFailure).handler(this::apply);
     }
 
@@ -119,33 +131,87 @@ final class TableLoader {
     private void apply(Entry entry) {
         Progress progress = progressOf(entry.partition());
         hasPassedHole |= entry.topicOffset() != progress.next;
-        progress.isExact = entry.topicOffset() >= 0;
+        progress.unnumbered = entry.topicOffset() < 0 ? entry.place() : null;
         if (progress.next < progress.target) {
             awaitedEntries++;
         }
         progress.next = Math.max(progress.next, entry.topicOffset() + 1);
-        rows.apply(entry, reader.partitionCount() == 1);
+        if (entry.topicOffset() >= 0 || !rows.hasAhead(entry, progress.next)) {
+            rows.apply(entry, reader.partitionCount() == 1);
+        }
     }
 
-    /** Brings the table up to the present. The previous call must have completed. */
-    Future<Void> catchUp() {
+    @Override
+    public boolean applyAhead(Entry entry) {
+        if (isPaused || stopCause != null || entry.topicOffset() < 0) {
+            return false;
+        }
+        Progress progress = progressOf(entry.partition());
+        // The reader may have overtaken this entry, and applied a tombstone that the table does not
+        // keep.
+        boolean isPassed =
+                entry.topicOffset() < progress.next
+                        || (progress.unnumbered != null
+                                && entry.place().compareTo(progress.unnumbered) <= 0);
+        try {
+            if (!isPassed) {
+                rows.apply(entry, false);
+            }
+            return true;
+        } catch (RuntimeException failure) {
+            onFailure.handle(failure);
+            throw failure;
+        }
+    }
+
+    @Override
+    public Future<?> checkTopic() {
+        return reader.checkTopic();
+    }
+
+    /**
+     * Brings the table up to the present. The previous call must have completed.
+     *
+     * @param readsAhead whether to include what is committed after an open transaction
+     */
+    Future<Void> catchUp(boolean readsAhead) {
         return readToEnd()
-                .compose(
-                        read -> {
-                            if (!needsScan) {
-                                return Future.succeededFuture();
-                            }
-                            needsScan = false;
-                            // A record may also be missing because a newer one has replaced it.
-                            return scan().compose(scanned -> readToEnd())
-                                    .onSuccess(current -> rows.removeUnconfirmed())
-                                    .onFailure(failure -> needsScan = true);
-                        });
+                .compose(ranges -> scanIfNeeded().map(ranges))
+                .compose(ranges -> readsAhead ? readAhead(ranges) : Future.succeededFuture());
     }
 
-    private Future<Void> readToEnd() {
+    private Future<Void> scanIfNeeded() {
+        if (!needsScan) {
+            return Future.succeededFuture();
+        }
+        needsScan = false;
+        // A record may also be missing because a newer one has replaced it.
+        return scan().compose(scanned -> readToEnd())
+                .onSuccess(current -> rows.removeUnconfirmed())
+                .onFailure(failure -> needsScan = true)
+                .mapEmpty();
+    }
+
+    private Future<Void> readAhead(Map<Integer, StableOffsets> ranges) {
+        return Future.join(
+                        ranges.entrySet().stream()
+                                .filter(one -> one.getValue().isHeldBack())
+                                .map(one -> readAhead(one.getKey()))
+                                .toList())
+                .mapEmpty();
+    }
+
+    private Future<Void> readAhead(int index) {
+        Progress progress = progressOf(index);
+        if (progress.ahead == null) {
+            progress.ahead = new TableReadAhead(client, nameOf(index), this);
+        }
+        return progress.ahead.run(progress.next);
+    }
+
+    private Future<Map<Integer, StableOffsets>> readToEnd() {
         Moment began = Moment.now();
-        Runnable forgetTombstones = rows.tombstoneCleanup();
+        Runnable forgetTombstones = rows.tombstoneCleanup(index -> progressOf(index).next);
         return retried(this::offsets)
                 .compose(
                         ranges -> {
@@ -162,12 +228,12 @@ final class TableLoader {
                             upToDate = began;
                             forgetTombstones.run();
                             removeExpired(ranges);
-                            return null;
+                            return ranges;
                         });
     }
 
     /** Asks each partition's leader, because another node may not know of the latest append. */
-    private Future<Map<Integer, OffsetRange>> offsets() {
+    private Future<Map<Integer, StableOffsets>> offsets() {
         return client.state(topic)
                 .compose(
                         state -> {
@@ -176,7 +242,7 @@ final class TableLoader {
                             boolean isOne = TopicName.hasPartition(topic);
                             int first = Partition.of(topic).index();
                             int end = isOne ? first + 1 : state.getInteger("partitions", 1);
-                            var ranges = new HashMap<Integer, OffsetRange>();
+                            var ranges = new HashMap<Integer, StableOffsets>();
                             var requests = new ArrayList<Future<?>>();
                             for (int next = first; next < end; next++) {
                                 int index = next;
@@ -272,7 +338,7 @@ final class TableLoader {
     }
 
     /** Drops what retention or a trim has removed, whose tombstone may have gone with it. */
-    private void removeExpired(Map<Integer, OffsetRange> ranges) {
+    private void removeExpired(Map<Integer, StableOffsets> ranges) {
         var starts = new HashMap<Integer, Long>();
         ranges.forEach(
                 (index, range) -> {
@@ -289,11 +355,11 @@ final class TableLoader {
 
     /** Confirms the keys that still have a value, one partition after another. */
     private Future<Void> scan() {
-        rows.beginScan();
+        rows.beginScan(index -> progressOf(index).next);
         Future<Void> scanned = Future.succeededFuture();
         for (int index : List.copyOf(partitions.keySet())) {
             Progress progress = progressOf(index);
-            long end = progress.isExact ? progress.next : Long.MAX_VALUE;
+            long end = progress.unnumbered == null ? progress.next : Long.MAX_VALUE;
             scanned = scanned.compose(previous -> retried(() -> scan(index, end)));
         }
         return scanned;
@@ -317,7 +383,8 @@ final class TableLoader {
         return scanned.future();
     }
 
-    private <T> Future<T> retried(Supplier<Future<T>> request) {
+    @Override
+    public <T> Future<T> retried(Supplier<Future<T>> request) {
         return RetryPolicy.REPEATABLE.retry(
                 context.owner(),
                 () -> stopCause == null ? request.get() : Future.failedFuture(stopCause));

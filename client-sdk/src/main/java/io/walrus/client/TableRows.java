@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,11 @@ final class TableRows {
                     segment, offset, offset + 1, record.record().payload(), partition, record);
         }
 
+        /** Whether it was read ahead, given the reader's next topic offset in each partition. */
+        boolean isAhead(IntToLongFunction followed) {
+            return topicOffset >= followed.applyAsLong(partition);
+        }
+
         /** Partitions have no common order, so the append time decides between them. */
         boolean isNewerThan(Entry other) {
             if (partition == other.partition()) {
@@ -67,7 +73,7 @@ final class TableRows {
     private final TableViewOptions options;
     private final Map<Buffer, Row> rows = new ConcurrentHashMap<>();
 
-    /** These are kept while another partition may still deliver an older value of their key. */
+    /** These are kept while the reader may still deliver an older value of their key. */
     private final Map<Buffer, Row> tombstones = new HashMap<>();
 
     private volatile @Nullable Consumer<Change> listener;
@@ -93,11 +99,25 @@ final class TableRows {
     }
 
     /**
-     * Applies the next entry of its partition.
+     * Whether an entry without a topic offset, or a later record of its key, has been read ahead.
+     * Such recent places have not been renumbered, so they can be compared.
+     */
+    boolean hasAhead(Entry entry, long followed) {
+        Buffer key = entry.key();
+        Row row = key == null ? null : rows.getOrDefault(key, tombstones.get(key));
+        return row != null
+                && row.partition == entry.partition()
+                && row.topicOffset >= followed
+                && new Place(row.segment, row.offset).compareTo(entry.place()) >= 0;
+    }
+
+    /**
+     * Applies an entry, unless its key has a newer record.
      *
+     * @param isInOrder whether no older record of the key can follow
      * @throws WalrusClientException if the table outgrows its limit
      */
-    void apply(Entry entry, boolean isOnlyPartition) {
+    void apply(Entry entry, boolean isInOrder) {
         Buffer sliced = entry.key();
         if (sliced == null || !options.getKeyFilter().test(sliced)) {
             return;
@@ -114,7 +134,7 @@ final class TableRows {
             reserve(key, row);
             rows.put(key, row);
         } else {
-            if (!isOnlyPartition) {
+            if (!isInOrder) {
                 reserve(key, row);
                 tombstones.put(key, row);
             }
@@ -137,9 +157,10 @@ final class TableRows {
         }
     }
 
-    /** Returns an action that forgets the tombstones that have been applied so far. */
-    Runnable tombstoneCleanup() {
+    /** Returns an action that forgets the tombstones that the reader has passed so far. */
+    Runnable tombstoneCleanup(IntToLongFunction followed) {
         Map<Buffer, Row> applied = new HashMap<>(tombstones);
+        applied.values().removeIf(row -> row.isAhead(followed));
         return () ->
                 applied.forEach(
                         (key, row) -> bytes -= tombstones.remove(key, row) ? size(key, row) : 0);
@@ -159,8 +180,10 @@ final class TableRows {
     }
 
     /** From now on, a key counts as confirmed once it is written or passed to {@link #confirm}. */
-    void beginScan() {
+    void beginScan(IntToLongFunction followed) {
         scan++;
+        // A scan does not reach these.
+        rows.values().stream().filter(row -> row.isAhead(followed)).forEach(row -> row.scan = scan);
     }
 
     void confirm(Entry stored) {

@@ -177,19 +177,23 @@ public final class TableView {
 
     /** Stops applying records, for a change handler that cannot keep up. */
     public TableView pause() {
-        loader.reader().pause();
+        loader.setPaused(true);
         return this;
     }
 
     /** Continues after {@link #pause}. */
     public TableView resume() {
-        loader.reader().resume();
+        loader.setPaused(false);
         return this;
     }
 
     /**
-     * Waits until the view reflects every append that was acknowledged before this call, up to the
-     * oldest open transaction of each partition.
+     * Waits until the view reflects every append that was acknowledged before this call, and every
+     * transaction that was committed before it.
+     *
+     * <p>It reads past open transactions and does not wait for them, so you may call it inside one.
+     * If such a transaction commits later, its records change only the keys that have no later
+     * record. The view never shows uncommitted records, not even the caller's own.
      *
      * @return a future that fails if the view ends, or makes no progress for a minute. In the
      *     second case, the view keeps running.
@@ -225,13 +229,17 @@ public final class TableView {
             return;
         }
         nextCatchUp = null;
+        runCatchUp(next, true);
+    }
+
+    private void runCatchUp(Promise<Void> next, boolean readsAhead) {
         if (endCause != null) {
             next.fail(endCause);
             return;
         }
         isCatchingUp = true;
         context.owner().cancelTimer(checkTimer);
-        loader.catchUp()
+        loader.catchUp(readsAhead)
                 .onComplete(
                         result -> {
                             isCatchingUp = false;
@@ -250,7 +258,14 @@ public final class TableView {
     private void scheduleCheck() {
         if (endCause == null) {
             int millis = loader.partitionCount() * CHECK_MILLIS_PER_PARTITION;
-            checkTimer = Contexts.after(context, Math.max(CHECK_MILLIS, millis), this::catchUp);
+            checkTimer = Contexts.after(context, Math.max(CHECK_MILLIS, millis), this::check);
+        }
+    }
+
+    /** It does not read ahead, so that a view without catch-ups gets its changes in order. */
+    private void check() {
+        if (!isCatchingUp) {
+            runCatchUp(Promise.promise(), false);
         }
     }
 

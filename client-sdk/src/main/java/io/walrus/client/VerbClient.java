@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -279,16 +280,24 @@ final class VerbClient implements WalrusClient {
     }
 
     /** Like {@link #offsets}, but the range ends before the oldest open transaction. */
-    Future<OffsetRange> stableOffsets(String topic) {
+    Future<StableOffsets> stableOffsets(String topic) {
         return toOffsets.send(
                 () ->
                         call(new TransactionCommand.Status(topic), VerbClient::json)
-                                .map(
-                                        status ->
-                                                new OffsetRange(
-                                                        status.getLong("start"),
-                                                        status.getLong("stable"))),
-                () -> offsets(topic));
+                                .map(StableOffsets::of),
+                () -> offsets(topic).map(all -> new StableOffsets(all.start(), all.end(), false)));
+    }
+
+    /**
+     * @param end the last stable offset
+     * @param isHeldBack whether the partition has entries after it
+     */
+    record StableOffsets(long start, long end, boolean isHeldBack) {
+        static StableOffsets of(JsonObject status) {
+            long stable = status.getLong("stable");
+            return new StableOffsets(
+                    status.getLong("start"), stable, stable < status.getLong("end"));
+        }
     }
 
     @Override
@@ -351,6 +360,14 @@ final class VerbClient implements WalrusClient {
                                 ? transport.sendApart(wait, payloads)
                                 : transport.sendApart(
                                         Incarnation.ANY.pin(wait), Incarnation.ANY.pin(read)));
+    }
+
+    /** Reads as if some transactions were aborted. */
+    Future<EntryBatch> readPast(PlacedRead read, Set<Long> skipped) {
+        var from = new Place(read.segment(), read.offset());
+        return call(
+                new TransactionCommand.ReadPast(read, skipped),
+                reply -> found(read, from, reply).batch());
     }
 
     private Future<FoundEntries> readWithBestVerb(

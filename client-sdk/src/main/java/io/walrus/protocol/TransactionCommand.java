@@ -1,7 +1,9 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** The requests of transactions. A transaction begins with its producer's first change. */
 public interface TransactionCommand extends Command.OfTransactions {
@@ -95,6 +97,70 @@ public interface TransactionCommand extends Command.OfTransactions {
     record Status(String topic) implements TransactionCommand, Command.OnRecords {
         public Status {
             TopicName.check(topic);
+        }
+    }
+
+    /**
+     * Like {@link Status}, but checks with the coordinators, so that {@code open} has no
+     * transaction that was committed before this request. The stable offset still waits for their
+     * markers.
+     */
+    record Check(String topic) implements TransactionCommand, Command.OnRecords {
+        public Check {
+            TopicName.check(topic);
+        }
+    }
+
+    /**
+     * Reads like READX, but treats the records of some transactions as holes. It still stops at any
+     * other transaction whose outcome the replica does not know.
+     *
+     * @param skipped their numbers, which are sent as big-endian i64 in one entry
+     */
+    record ReadPast(PlacedRead read, Set<Long> skipped)
+            implements TransactionCommand, Command.OnRecords {
+
+        /** More than the coordinators together allow to be unfinished. */
+        private static final int SKIPPED_MAX = 4_096;
+
+        public ReadPast {
+            checkCount(skipped.size());
+            skipped = Set.copyOf(skipped);
+        }
+
+        static ReadPast of(PlacedRead read, List<Buffer> entries) {
+            Buffer numbers = entries.get(0);
+            if (entries.size() != 1 || numbers.length() % Long.BYTES != 0) {
+                throw new IllegalArgumentException(
+                        "expected 1 entry with 8 bytes for each transaction, got %d, the first with %d bytes"
+                                .formatted(entries.size(), numbers.length()));
+            }
+            checkCount(numbers.length() / Long.BYTES);
+            var skipped = new HashSet<Long>();
+            for (int at = 0; at < numbers.length(); at += Long.BYTES) {
+                skipped.add(numbers.getLong(at));
+            }
+            return new ReadPast(read, skipped);
+        }
+
+        @Override
+        public String topic() {
+            return read.topic();
+        }
+
+        @Override
+        public List<Buffer> entries() {
+            Buffer numbers = Buffer.buffer(Long.BYTES * skipped.size());
+            skipped.stream().sorted().forEach(numbers::appendLong);
+            return List.of(numbers);
+        }
+
+        private static void checkCount(int count) {
+            if (count > SKIPPED_MAX) {
+                throw new IllegalArgumentException(
+                        "a read can skip at most %d transactions, got %d"
+                                .formatted(SKIPPED_MAX, count));
+            }
         }
     }
 

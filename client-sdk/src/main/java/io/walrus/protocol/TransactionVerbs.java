@@ -106,6 +106,36 @@ final class TransactionVerbs {
                     in -> new TransactionCommand.Status(in.name()),
                     (it, out) -> {});
 
+    static final VerbRow<TransactionCommand.Check> TXCHECK =
+            new VerbRow<>(
+                    TransactionCommand.Check.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.JSON,
+                    "TXCHECK <topic>",
+                    in -> new TransactionCommand.Check(in.name()),
+                    (it, out) -> {});
+
+    static final VerbRow<TransactionCommand.ReadPast> TXREAD =
+            new VerbRow<>(
+                    TransactionCommand.ReadPast.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.BATCH,
+                    "TXREAD <topic> <segment> <offset> <maxBytes> <count> <entries>",
+                    in ->
+                            TransactionCommand.ReadPast.of(
+                                    new PlacedRead(
+                                            in.name(), in.integer(), in.number(), in.integer()),
+                                    in.entries()),
+                    (it, out) ->
+                            out.number(it.read().segment())
+                                    .number(it.read().offset())
+                                    .number(it.read().maxBytes())
+                                    .entries(it.entries()));
+
     static final VerbRow<TransactionCommand.ListAll> TXLIST =
             new VerbRow<>(
                     TransactionCommand.ListAll.class,

@@ -504,6 +504,8 @@ public enum Verb {
     TXMARK(TransactionVerbs.TXMARK),
     TXOPEN(TransactionVerbs.TXOPEN),
     CURSCALL(CursorVerbs.CURSCALL),
+    TXCHECK(TransactionVerbs.TXCHECK),
+    TXREAD(TransactionVerbs.TXREAD),
     PREVIEW(
             PreviewCommand.class,
             Effect.NONE,

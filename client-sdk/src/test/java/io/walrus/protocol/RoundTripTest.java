@@ -6,6 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Wire.Collected;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -414,6 +415,9 @@ class RoundTripTest {
                 new TransactionCommand.CommitCursor(topic, "name", segment, number, producer),
                 new TransactionCommand.End(producer, flag),
                 new TransactionCommand.Status(topic),
+                new TransactionCommand.Check(topic),
+                new TransactionCommand.ReadPast(
+                        new PlacedRead(topic, 1, 2, 3), flag ? Set.of() : Set.of(4L, 5L)),
                 new TransactionCommand.ListAll(),
                 new TransactionCommand.Show(flag, flag ? "17" : id),
                 new TransactionCommand.Abort(Math.max(1, number)),

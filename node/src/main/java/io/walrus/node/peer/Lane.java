@@ -39,7 +39,11 @@ public enum Lane {
     /** A transaction's coordinator waits for the markers of the producer's previous transaction. */
     TRANSACTION,
     /** A participant asks the coordinator before it accepts a change. */
-    ENLISTING;
+    ENLISTING,
+    /**
+     * The leader asks the coordinators of all its open transactions, which must delay no append.
+     */
+    CHECKING;
 
     /** Returns the lane of a request, unless it is for a restarted or an inherited group. */
     public static Lane of(Command request) {
@@ -47,9 +51,10 @@ public enum Lane {
         return switch (command.verb()) {
             case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
             case OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD -> DIRECT;
-            case READGEN, DUMPX, LOADX, PAUSE, PAUSEX, TXOPEN -> DIRECT;
+            case READGEN, DUMPX, LOADX, PAUSE, PAUSEX, TXOPEN, TXREAD -> DIRECT;
             case CURSCALL -> CURSOR;
             case TXMARK -> MARKER;
+            case TXCHECK -> CHECKING;
             case TXCALL -> TRANSACTION;
             case TXACK, TXAPPEND -> ENLISTING;
             case WAIT -> ((Command.Wait) command).isAtSharedCursor() ? PARTITION : DIRECT;

@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Copies the entries of one read into a {@link ReadBatch}: the first, and as many more as fit. */
@@ -30,6 +31,7 @@ public final class EntryCollector implements RecordSink {
     private long[] offsets;
     private long bytes;
     private Isolation isolation = Isolation.COMMITTED;
+    private Set<Long> skipped = Set.of();
     private long baseOffset = StoredRecord.NO_OFFSET;
 
     /** The view that gives the entries their places; without one, they keep the stored offsets. */
@@ -81,6 +83,17 @@ public final class EntryCollector implements RecordSink {
     public EntryCollector uncommitted() {
         isolation = Isolation.UNCOMMITTED;
         return this;
+    }
+
+    /** Sets the {@link #skippedTransactions}. */
+    public EntryCollector skipping(Set<Long> transactions) {
+        skipped = transactions;
+        return this;
+    }
+
+    @Override
+    public Set<Long> skippedTransactions() {
+        return skipped;
     }
 
     @Override

@@ -21,8 +21,11 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.TransactionCommand;
+import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -93,7 +96,8 @@ final class PeerReads {
                         reply -> {
                             boolean isUnknown =
                                     reply instanceof Reply.Err err
-                                            && err.code() == ErrorCode.NO_COMMAND;
+                                            && err.code() == ErrorCode.NO_COMMAND
+                                            && pinned.verb() != Verb.TXREAD;
                             if (isUnknown && form == EntryForm.PLACED) {
                                 older.put(read.node().id(), read.node());
                                 return ask(read, olderForm(read.sink()));
@@ -112,7 +116,11 @@ final class PeerReads {
         int number = read.segment().number();
         int bytes = Math.max(1, read.sink().bytesWanted());
         return switch (form) {
-            case PLACED -> new PlacedRead(topic, number, read.offset(), bytes);
+            case PLACED -> {
+                var placed = new PlacedRead(topic, number, read.offset(), bytes);
+                Set<Long> skipped = read.sink().skippedTransactions();
+                yield skipped.isEmpty() ? placed : new TransactionCommand.ReadPast(placed, skipped);
+            }
             case RECORD -> new RecordCommand.Read(topic, number, read.offset(), bytes);
             case TIMED -> new Command.ReadTimed(topic, number, read.offset(), bytes);
             case PAYLOAD -> new Command.Read(topic, number, read.offset(), bytes);

@@ -3,6 +3,7 @@ package io.walrus.node.storage;
 import io.walrus.metadata.SegmentMetadata;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Receives the entries of a read, directly from the log if this node holds them.
@@ -36,6 +37,11 @@ public interface RecordSink {
 
     default Isolation isolation() {
         return Isolation.COMMITTED;
+    }
+
+    /** The transactions that a committed read treats as aborted, so that they do not end it. */
+    default Set<Long> skippedTransactions() {
+        return Set.of();
     }
 
     /** Announces the segment that the following entries belong to. */

@@ -333,8 +333,7 @@ public final class SegmentReads {
         }
 
         private TransactionFilter filterFor(@Nullable SegmentTransactions inSegment) {
-            return new TransactionFilter(
-                    segment, sink.isolation(), inSegment, checkpoints.apply(segment));
+            return new TransactionFilter(segment, sink, inSegment, checkpoints.apply(segment));
         }
 
         private Action actionFor(long offset, ByteBuffer stored) {

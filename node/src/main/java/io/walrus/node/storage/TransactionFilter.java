@@ -5,6 +5,7 @@ import io.walrus.metadata.TransactionCheckpoint.Status;
 import io.walrus.node.storage.RecordSink.Isolation;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Decides which transactional entries of a segment one read returns. Not thread-safe. */
@@ -22,6 +23,7 @@ final class TransactionFilter {
 
     private final StoredSegment segment;
     private final Isolation isolation;
+    private final Set<Long> skipped;
     private final @Nullable SegmentTransactions inSegment;
     private final Optional<TransactionCheckpoint> checkpoint;
     private long lastTransaction;
@@ -32,11 +34,12 @@ final class TransactionFilter {
      */
     TransactionFilter(
             StoredSegment segment,
-            Isolation isolation,
+            RecordSink sink,
             @Nullable SegmentTransactions inSegment,
             Optional<TransactionCheckpoint> checkpoint) {
         this.segment = segment;
-        this.isolation = isolation;
+        this.isolation = sink.isolation();
+        this.skipped = sink.skippedTransactions();
         this.inSegment = inSegment;
         this.checkpoint = checkpoint;
     }
@@ -61,6 +64,9 @@ final class TransactionFilter {
     }
 
     private Action actionFor(long transaction, Status byMarker) {
+        if (skipped.contains(transaction)) {
+            return Action.SKIP;
+        }
         Status status =
                 byMarker == Status.OPEN && checkpoint.isPresent()
                         ? checkpoint.get().statusOf(transaction, segment.number())

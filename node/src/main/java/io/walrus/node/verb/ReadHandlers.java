@@ -29,7 +29,9 @@ import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TransactionCommand;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -80,6 +82,15 @@ final class ReadHandlers {
     }
 
     void readPlaced(TopicMetadata topic, PlacedRead read, RoutedRequest request) {
+        readPlaced(topic, read, Set.of(), request);
+    }
+
+    void readPast(TopicMetadata topic, TransactionCommand.ReadPast past, RoutedRequest request) {
+        readPlaced(topic, past.read(), past.skipped(), request);
+    }
+
+    private void readPlaced(
+            TopicMetadata topic, PlacedRead read, Set<Long> skipped, RoutedRequest request) {
         var place = new CursorPosition(read.segment(), read.offset());
         var all = EntryCollector.of(EntryForm.PLACED, entriesMax(read.maxBytes()), read.maxBytes());
         read(
@@ -87,7 +98,7 @@ final class ReadHandlers {
                 place,
                 request.isForwarded() && request.pin().groupId() == PlacedRead.UNCOMMITTED
                         ? all.uncommitted()
-                        : all,
+                        : all.skipping(skipped),
                 request,
                 (next, batch) ->
                         PlacedRead.reply(

@@ -15,6 +15,7 @@ import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
+import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.function.Consumer;
@@ -130,6 +131,8 @@ public final class ReplyMemory {
             return read.maxBytes();
         } else if (command instanceof PlacedRead read) {
             return read.maxBytes();
+        } else if (command instanceof TransactionCommand.ReadPast past) {
+            return past.read().maxBytes();
         } else if (command instanceof GenerationCommand.Read read) {
             return read.maxBytes();
         } else if (command instanceof BackupCommand.Dump dump) {
@@ -171,6 +174,9 @@ public final class ReplyMemory {
             return new RecordCommand.Read(read.topic(), read.segment(), read.offset(), bytes);
         } else if (command instanceof PlacedRead read) {
             return new PlacedRead(read.topic(), read.segment(), read.offset(), bytes);
+        } else if (command instanceof TransactionCommand.ReadPast past) {
+            return new TransactionCommand.ReadPast(
+                    (PlacedRead) limited(past.read(), bytes), past.skipped());
         } else if (command instanceof GenerationCommand.Read read) {
             return new GenerationCommand.Read(
                     read.topic(),

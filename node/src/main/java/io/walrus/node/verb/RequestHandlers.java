@@ -132,6 +132,7 @@ public final class RequestHandlers {
         on(TimestampCommand.class, new TimestampHandler(store.reads(), reads)::lookUp);
         on(RecordCommand.Read.class, places::readRecords);
         on(PlacedRead.class, places::readPlaced);
+        on(TransactionCommand.ReadPast.class, places::readPast);
         on(GenerationCommand.Read.class, places::readGeneration);
 
         var offsets = new OffsetHandlers(forwarder, metadata, reads, counter);
@@ -285,6 +286,10 @@ public final class RequestHandlers {
                 TransactionCommand.Status.class,
                 Transactions.STATUS,
                 (topic, it) -> transactions.status(topic));
+        onLeader(
+                TransactionCommand.Check.class,
+                Transactions.STATUS,
+                (topic, it) -> transactions.check(topic));
         onLeader(TransactionCommand.Call.class, ReplyCodecs.VERBATIM, transactions::call);
         onLeader(TransactionCommand.Mark.class, ReplyCodecs.DONE, transactions::mark);
     }

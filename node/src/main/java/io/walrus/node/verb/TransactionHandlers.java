@@ -13,14 +13,17 @@ import io.walrus.node.storage.InTransaction;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.transaction.Participant;
+import io.walrus.node.transaction.TransactionReport;
 import io.walrus.node.transaction.Transactions;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 
 /**
  * Answers the verbs of transactions, other than appends and acknowledgements. Any thread may call;
@@ -108,6 +111,42 @@ public final class TransactionHandlers {
                 .status(topic)
                 .compose(status -> plane.locate(StoredTopic.of(topic), status.stable()))
                 .toCompletionStage();
+    }
+
+    /** The status is taken again, so that its end covers every record of the commits. */
+    Future<PartitionStatus> check(TopicMetadata topic) {
+        return status(topic)
+                .compose(this::committing)
+                .compose(committed -> status(topic).map(latest -> without(committed, latest)));
+    }
+
+    /** Asks only the coordinators that have an open transaction in the partition. */
+    private Future<Set<Long>> committing(PartitionStatus status) {
+        List<Future<List<TransactionReport>>> lists =
+                status.open().stream()
+                        .map(open -> Transactions.coordinatorOf(open.transaction()))
+                        .distinct()
+                        .map(coordinator -> transactions.list(coordinator, false))
+                        .toList();
+        return Future.all(lists).map(all -> committingIn(all.list()));
+    }
+
+    private static Set<Long> committingIn(List<List<TransactionReport>> lists) {
+        return lists.stream()
+                .flatMap(List::stream)
+                .filter(one -> one.state() == TransactionReport.State.COMMITTING)
+                .map(TransactionReport::number)
+                .collect(Collectors.toSet());
+    }
+
+    private static PartitionStatus without(Set<Long> committed, PartitionStatus status) {
+        return new PartitionStatus(
+                status.start(),
+                status.stable(),
+                status.end(),
+                status.open().stream()
+                        .filter(open -> !committed.contains(open.transaction()))
+                        .toList());
     }
 
     Future<Reply> call(TopicMetadata topic, TransactionCommand.Call call) {
