@@ -4,8 +4,10 @@ import io.vertx.core.Vertx;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
+import io.walrus.protocol.Verb;
 import io.walrus.scripted.ScriptedLog;
 import io.walrus.scripted.ScriptedServer;
 import java.util.ArrayList;
@@ -36,6 +38,25 @@ public abstract class CliAtServer {
 
     public void useServer(Function<Request, Reply> answer) {
         server = ScriptedServer.answering(vertx, answer);
+    }
+
+    /** Like a node of version 0.3.0, the server does not know PREVIEW. */
+    public void useServerWithoutPreviews(Function<Request, Reply> answer) {
+        useServer(
+                request ->
+                        request instanceof PreviewCommand
+                                ? new Reply.Err(ErrorCode.NO_COMMAND, "no such command: PREVIEW")
+                                : answer.apply(request));
+    }
+
+    /** The requests so far that change something. */
+    public List<Request> changesReceived() {
+        return server.received().stream()
+                .filter(
+                        request ->
+                                request instanceof Command command
+                                        && command.verb().effect() != Verb.Effect.NONE)
+                .toList();
     }
 
     /** Like a node of an earlier release, the server does not know the verbs for records. */

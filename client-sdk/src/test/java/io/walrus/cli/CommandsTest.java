@@ -438,7 +438,7 @@ class CommandsTest {
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.err()).isEqualTo("7 of 7 lines acknowledged\n");
-        assertThat(sizes).containsExactly(3, 3, 1);
+        assertThat(sizes).startsWith(3, 3, 1);
         assertThat(((Command.AppendBatch) server.received().get(0)).entries())
                 .containsExactly(latin("a"), latin(""), latin("c"));
     }
@@ -451,7 +451,7 @@ class CommandsTest {
         CliRun run = new CliRun().input(line.repeat(5)).run(at("put", "t", "-", "--batch", "2000"));
 
         assertThat(run.err()).isEqualTo("5 of 5 lines acknowledged\n");
-        assertThat(server.received()).hasSize(3);
+        assertThat(server.received()).filteredOn(Command.AppendBatch.class::isInstance).hasSize(3);
     }
 
     @Test

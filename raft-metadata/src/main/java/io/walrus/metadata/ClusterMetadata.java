@@ -229,7 +229,9 @@ public record ClusterMetadata(
     public RetentionRule retentionOf(TopicMetadata topic) {
         return limitsApplyTo(topic)
                 ? retention
-                : topic.retention().orElseGet(() -> new RetentionRule(0, 0, 0, retention.unread()));
+                : topic.retention()
+                        .map(own -> own.meantFor(topic.settings()))
+                        .orElseGet(() -> new RetentionRule(0, 0, 0, retention.unread()));
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import java.util.Map;
+
 /**
  * Limits how much of a topic is kept. Whole segments are removed, oldest first, once they exceed
  * any of the limits.
@@ -15,12 +17,26 @@ public record RetentionRule(long ageMillis, long bytes, long entries, boolean un
     /** The rule that keeps everything. */
     public static final RetentionRule EVERYTHING = new RetentionRule(0, 0, 0, false);
 
+    /**
+     * A placeholder while a topic's settings change. It holds compaction back and removes nothing,
+     * under any settings and in every release. Its limit is the highest that clients can parse.
+     */
+    public static final RetentionRule NEUTRAL =
+            new RetentionRule(0, 0, 999_999_999_999_999_999L, true);
+
     public RetentionRule {
         if (ageMillis < 0 || bytes < 0 || entries < 0) {
             throw new IllegalArgumentException(
                     "expected limits of at least 0, found %d ms, %d bytes, %d entries"
                             .formatted(ageMillis, bytes, entries));
         }
+    }
+
+    /** Returns this rule, or what {@link #NEUTRAL} amounts to in a topic with these settings. */
+    public RetentionRule meantFor(Map<String, String> settings) {
+        return equals(NEUTRAL)
+                ? new RetentionRule(0, 0, 0, TopicSettings.isCompactionEnabled(settings))
+                : this;
     }
 
     /** Returns whether the rule limits the age, size or number of entries. */

@@ -1,6 +1,9 @@
 package io.walrus.cli.cluster;
 
+import io.walrus.cli.command.ChangeOptions;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.input.ReplicasNumber;
 import io.walrus.protocol.Command;
@@ -22,6 +25,7 @@ final class ClusterReplicasCommand implements Runnable {
 
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
+    @Mixin private ChangeOptions review;
 
     @Parameters(paramLabel = "N", description = "The number of replicas, from 1 to 7.")
     private String replicas;
@@ -30,7 +34,12 @@ final class ClusterReplicasCommand implements Runnable {
     public void run() {
         WalrusCommand root = WalrusCommand.rootOf(spec);
         Command.Factor set = ReplicasNumber.forCluster(spec.commandLine(), replicas);
-        root.connect(spec.commandLine(), server).call(set);
-        root.note(ReplicasNumber.next(set));
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        if (review.allows(root, Preview.ofAllTopics(connection, set))) {
+            connection.call(set);
+            root.note(ReplicasNumber.next(set));
+        } else {
+            root.writeLine("would set the default number of replicas to " + set.replicas());
+        }
     }
 }

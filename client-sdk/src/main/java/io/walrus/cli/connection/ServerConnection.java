@@ -18,6 +18,8 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -33,6 +35,9 @@ public final class ServerConnection implements AutoCloseable {
     private final WalrusClientOptions options;
     private final WalrusClient client;
     private final FrameLimit frameLimit;
+
+    /** The topics of earlier appends without a key; used by the command's thread. */
+    private final Set<String> keylessTopics = new HashSet<>();
 
     public ServerConnection(WalrusClientOptions options) {
         this(options, new FrameLimit(options.getFrameBytesMax(), 0));
@@ -142,6 +147,11 @@ public final class ServerConnection implements AutoCloseable {
     /** Sends a command and waits for its reply, ERR included. */
     public Reply ask(Command command) {
         return await(client.send(command));
+    }
+
+    /** Returns true once for each topic, so that the prompt does not check it for every line. */
+    public boolean isFirstKeylessAppend(String topic) {
+        return keylessTopics.add(topic);
     }
 
     /** Waits a moment. */

@@ -14,6 +14,7 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.cli.output.ShutdownHook;
 import io.walrus.cli.retention.DelayWarning;
+import io.walrus.cli.retention.KeyWarning;
 import io.walrus.client.TopicWriter;
 import io.walrus.client.TopicWriterOptions;
 import io.walrus.protocol.Command;
@@ -174,6 +175,9 @@ public final class PutCommand implements Runnable {
                 record.isPlain()
                         ? connection.client().put(topic, record.payload())
                         : connection.client().appendRecord(topic, record).mapEmpty());
+        if (record.key() == null) {
+            KeyWarning.check(root, connection, topic);
+        }
         root.note("OK");
     }
 
@@ -296,6 +300,9 @@ public final class PutCommand implements Runnable {
                     "cannot read " + source + ": " + failure.getMessage() + "; " + tally);
         } finally {
             atSignal.close();
+        }
+        if (!options.hasRecordKey()) {
+            KeyWarning.check(root, connection, name);
         }
         root.note(tally.toString());
     }

@@ -84,6 +84,10 @@ public final class RecordOptions {
         return isNull;
     }
 
+    boolean hasRecordKey() {
+        return recordKey != null || keySeparator != null;
+    }
+
     boolean hasEnvelope() {
         return envelopeKey != null;
     }

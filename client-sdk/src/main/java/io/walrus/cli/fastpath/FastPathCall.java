@@ -9,6 +9,7 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FailurePrinter;
+import io.walrus.cli.retention.KeyWarning;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.ErrorCode;
@@ -28,6 +29,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.OptionalInt;
 import java.util.function.LongSupplier;
 
@@ -86,6 +88,9 @@ public final class FastPathCall {
                 // The segments of the other partitions take further requests.
                 return OptionalInt.empty();
             }
+            if (request.verb() == Verb.PUT && Arrays.equals(answer, OK) && isCompacted(socket)) {
+                writer.note(KeyWarning.text(request.topic()));
+            }
             tell(answer);
             return OptionalInt.of(ExitCode.OK);
         } catch (CliFailure failure) {
@@ -97,6 +102,20 @@ public final class FastPathCall {
         } catch (IOException notClosed) {
             // The answer has been printed already.
             return OptionalInt.of(ExitCode.OK);
+        }
+    }
+
+    /** The entry is already stored, so a failure here is no error. */
+    private boolean isCompacted(Socket socket) {
+        try {
+            return KeyWarning.appliesTo(
+                    new String(
+                            answerOn(
+                                    socket,
+                                    request.stateOf(KeyWarning.partitionOf(request.topic()))),
+                            US_ASCII));
+        } catch (CliFailure unanswered) {
+            return false;
         }
     }
 

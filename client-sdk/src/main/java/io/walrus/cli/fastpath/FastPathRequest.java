@@ -101,6 +101,10 @@ public record FastPathRequest(
         return new FastPathRequest(host, port, verb, name, data, key);
     }
 
+    FastPathRequest stateOf(String name) {
+        return new FastPathRequest(host, port, Verb.STATE, name, NO_DATA, NO_DATA);
+    }
+
     private static Verb verb(List<String> words) {
         return switch (words.isEmpty() ? "" : words.get(0)) {
             case "register" -> ifLong(words, 2, Verb.REGISTER);

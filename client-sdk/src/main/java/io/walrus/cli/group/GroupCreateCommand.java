@@ -1,7 +1,9 @@
 package io.walrus.cli.group;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
@@ -12,6 +14,7 @@ import io.walrus.client.TopicGroupOptions;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -37,6 +40,7 @@ final class GroupCreateCommand implements Runnable {
     @ParentCommand private GroupsCommand parent;
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
+    @Mixin private ChangeOptions review;
     @Mixin private GroupName group;
 
     @Option(
@@ -97,6 +101,10 @@ final class GroupCreateCommand implements Runnable {
             options.setDeadLetters(deadLetters);
         }
         try {
+            if (!review.allows(parent.root(), previews(connection))) {
+                parent.root().writeLine("would create or change " + group);
+                return;
+            }
             starts.forEach(
                     (partition, start) ->
                             ServerConnection.await(
@@ -108,6 +116,22 @@ final class GroupCreateCommand implements Runnable {
             throw new CommandLine.ParameterException(command, illegal.getMessage());
         }
         parent.root().note(outcome);
+    }
+
+    /** Only new settings for an existing group can end a guarantee. */
+    private List<Preview> previews(ServerConnection connection) {
+        if ((deliveries == null && deadLetters == null)
+                || !(connection.ask(new GroupCommand.State(group.topic(), group.name()))
+                        instanceof Reply.Json reply)) {
+            return List.of();
+        }
+        JsonObject state = ServerConnection.json(reply);
+        int deliveriesMax = deliveries == null ? state.getInteger("max_deliveries") : deliveries;
+        String letters = deadLetters == null ? state.getString("dead_letter_topic") : deadLetters;
+        return Preview.ofEach(
+                connection,
+                TopicPartitions.of(connection, group.topic()).names(),
+                name -> new GroupCommand.Set(name, group.name(), 1, 0, deliveriesMax, letters));
     }
 
     /**

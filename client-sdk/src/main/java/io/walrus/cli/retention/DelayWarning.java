@@ -24,7 +24,7 @@ public final class DelayWarning {
      */
     public DelayWarning(String name, JsonObject state, Consumer<String> notes) {
         this.topic = Partition.of(name).topic();
-        this.rule = RetentionChange.ruleIn(state);
+        this.rule = RetentionText.ruleIn(state);
         this.notes = notes;
     }
 

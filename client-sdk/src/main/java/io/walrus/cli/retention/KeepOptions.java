@@ -1,6 +1,9 @@
 package io.walrus.cli.retention;
 
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.DurationConverter;
 import io.walrus.protocol.Retention;
 import io.walrus.text.ByteSize;
@@ -12,6 +15,9 @@ import picocli.CommandLine.ParameterException;
 
 /** The options that say how much of a topic is kept. */
 public final class KeepOptions {
+
+    /** The rule that {@code --keep-unread} sets without a limit. */
+    public static final Retention UNREAD = new Retention(0, 0, 0, true);
 
     @Option(
             names = "--keep-age",
@@ -47,10 +53,10 @@ public final class KeepOptions {
                     "Turn off --keep-unread, which otherwise stays on when you change the limits.")
     private boolean dropsUnread;
 
-    @Option(names = "--yes", description = "Do not ask for confirmation before removing entries.")
-    private boolean isConfirmed;
-
-    @Option(names = "--keep-everything", description = "Never remove entries.")
+    @Option(
+            names = "--keep-everything",
+            description =
+                    "Remove all limits. A compacted topic stays compacted, and keeps --keep-unread.")
     private boolean everything;
 
     /** An age, and whether it was a number without a unit. */
@@ -100,13 +106,20 @@ public final class KeepOptions {
                 unread || current.unread() && !dropsUnread);
     }
 
-    private boolean isLimited() {
-        return age != null || bytes != null || entries != null;
+    /** Likewise for a topic. Lifting its limits must not let compaction overtake its readers. */
+    public Retention rule(CommandLine command, ServerConnection connection, TopicPartitions topic) {
+        Retention current = RetentionText.ruleIn(topic.state());
+        boolean keepsGuard =
+                everything
+                        && current.unread()
+                        && !dropsUnread
+                        && Preview.isCompacted(topic.state())
+                        && Preview.isSupported(connection, topic.name());
+        return keepsGuard ? UNREAD : rule(command, current);
     }
 
-    /** Whether a person must agree before entries are removed. */
-    public boolean asks(WalrusCommand root) {
-        return !isConfirmed && root.streams().inIsTerminal();
+    private boolean isLimited() {
+        return age != null || bytes != null || entries != null;
     }
 
     private long millis(CommandLine command) {

@@ -1,6 +1,10 @@
 package io.walrus.cli.retention;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.Preview;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
@@ -9,9 +13,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Retention rules, and what comes of them, for a person. */
-final class RetentionText {
+public final class RetentionText {
 
     private RetentionText() {}
+
+    /** Returns the rule in a reply to STATE, METRICS or PREVIEW. */
+    public static Retention ruleIn(JsonObject reply) {
+        return Retention.parse(reply.getString("retention", Retention.EVERYTHING.word()))
+                .orElse(Retention.EVERYTHING);
+    }
+
+    public static Retention clusterRule(ServerConnection connection) {
+        return ruleIn(ServerConnection.json((Reply.Json) connection.call(new Command.Metrics())));
+    }
 
     /** What is kept, as the end of a sentence. */
     static String kept(Retention rule) {
@@ -37,26 +51,24 @@ final class RetentionText {
         return kept(rule) + (isPerPartition ? " in each of its " + partitions + " partitions" : "");
     }
 
-    /** What a rule would remove, from a reply to EXCESS. */
-    static String excess(JsonObject excess) {
-        long segments = excess.getLong("segments", 0L);
-        if (segments == 0) {
-            return "nothing";
-        }
-        return "%,d %s with %,d entries, %s on each replica"
-                .formatted(
-                        segments,
-                        segments == 1 ? "segment" : "segments",
-                        excess.getLong("entries", 0L),
-                        ByteSize.text(excess.getLong("bytes", 0L)));
+    /** Describes a topic's new rule and its effect. */
+    public static String result(Preview preview, Retention rule, boolean isOwn, int partitions) {
+        String kept =
+                preview.topic()
+                        + " keeps "
+                        + kept(rule, partitions)
+                        + (isOwn ? "" : " (the cluster's rule)");
+        return rule.equals(Retention.EVERYTHING) || !preview.isComplete()
+                ? kept
+                : kept + ". " + effect(rule, preview, partitions);
     }
 
-    /** The effect of a rule that has just been set, from a reply to EXCESS. */
-    static String effect(Retention rule, JsonObject excess, int partitions) {
+    private static String effect(Retention rule, Preview preview, int partitions) {
+        JsonObject excess = preview.json();
         String removed =
                 excess.getLong("segments", 0L) == 0
                         ? "Nothing is removed now."
-                        : "Removing " + excess(excess) + ".";
+                        : "Removing " + preview.removed() + ".";
         long entries = excess.getLong("kept_entries", 0L);
         long bytes = excess.getLong("kept_bytes", 0L);
         boolean isOver =

@@ -14,7 +14,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "The topic keeps its settings, cursors and groups, and new entries continue with the next offset."
+            "The topic keeps its settings, cursors and groups, and new entries continue with the next offset.",
+            "A script must pass --yes or --dry-run."
         })
 public final class TopicPurgeCommand implements Runnable {
     @Spec private CommandSpec spec;

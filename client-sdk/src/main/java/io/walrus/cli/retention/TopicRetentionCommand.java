@@ -1,7 +1,10 @@
 package io.walrus.cli.retention;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ChangeOptions;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.protocol.Command;
@@ -27,6 +30,7 @@ public final class TopicRetentionCommand implements Runnable {
 
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
+    @Mixin private ChangeOptions review;
     @Mixin private KeepOptions keep;
 
     @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
@@ -34,13 +38,9 @@ public final class TopicRetentionCommand implements Runnable {
 
     @Option(
             names = "--as-cluster",
-            description = "Use the cluster's rule, as set by 'walrus cluster retention'.")
+            description =
+                    "Use the cluster's rule, as set by 'walrus cluster retention'. A compacted topic gets no limits instead.")
     private boolean asCluster;
-
-    @Option(
-            names = "--dry-run",
-            description = "Show what would be removed now, without changing anything.")
-    private boolean isTrial;
 
     @Override
     public void run() {
@@ -51,31 +51,59 @@ public final class TopicRetentionCommand implements Runnable {
             throw new ParameterException(
                     spec.commandLine(), "--as-cluster cannot be combined with the --keep options");
         }
-        var change = new RetentionChange(root, root.connect(spec.commandLine(), server), keep);
-        JsonObject state = change.ask(new Command.State(name));
-        Retention current = RetentionChange.ruleIn(state);
-        if (!isGiven && !asCluster && !isTrial) {
-            show(root, name, state);
-            return;
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        TopicPartitions partitions = TopicPartitions.of(connection, name);
+        if (isGiven) {
+            set(
+                    root,
+                    connection,
+                    partitions,
+                    Optional.of(keep.rule(spec.commandLine(), connection, partitions)));
+        } else if (asCluster) {
+            set(root, connection, partitions, asCluster(root, connection, partitions));
+        } else if (review.isDryRun()) {
+            set(
+                    root,
+                    connection,
+                    partitions,
+                    Optional.of(RetentionText.ruleIn(partitions.state())));
+        } else {
+            show(root, name, partitions.state());
         }
-        Optional<Retention> own =
-                asCluster
-                        ? Optional.empty()
-                        : Optional.of(isGiven ? keep.rule(spec.commandLine(), current) : current);
-        if (isTrial) {
-            root.writeLine(
-                    "would remove "
-                            + RetentionText.excess(change.ask(new Command.Excess(name, own))));
-            return;
+    }
+
+    private void set(
+            WalrusCommand root,
+            ServerConnection connection,
+            TopicPartitions partitions,
+            Optional<Retention> own) {
+        var change = new Command.Keep(partitions.name(), own);
+        Preview preview = Preview.of(connection, change);
+        Retention rule =
+                preview.isFromEarlierRelease()
+                        ? own.orElseGet(() -> RetentionText.clusterRule(connection))
+                        : RetentionText.ruleIn(preview.json());
+        if (review.allows(root, preview)) {
+            connection.call(change);
+            boolean isOwn = own.isPresent() || Preview.isCompacted(partitions.state());
+            root.note("OK: " + RetentionText.result(preview, rule, isOwn, partitions.count()));
         }
-        Retention rule = own.orElseGet(change::clusterRule);
-        if (asCluster && current.unread() && !rule.unread() && !rule.equals(Retention.EVERYTHING)) {
-            root.note(
-                    "warning: the cluster's rule has no --keep-unread, so unread entries of "
-                            + name
-                            + " will no longer be protected");
+    }
+
+    /** A node of version 0.3.0 would apply the cluster's limits to a compacted topic. */
+    private static Optional<Retention> asCluster(
+            WalrusCommand root, ServerConnection connection, TopicPartitions topic) {
+        if (!Preview.isCompacted(topic.state())) {
+            return Optional.empty();
         }
-        root.note("OK: " + change.apply(new TopicPartitions(name, state), own, rule));
+        root.note(
+                "note: %s is compacted, so the cluster's limits do not apply to it"
+                        .formatted(topic.name()));
+        if (Preview.isSupported(connection, topic.name())) {
+            return Optional.empty();
+        }
+        Retention current = RetentionText.ruleIn(topic.state());
+        return Optional.of(current.equals(KeepOptions.UNREAD) ? current : Retention.EVERYTHING);
     }
 
     private static void show(WalrusCommand root, String name, JsonObject state) {
@@ -85,7 +113,7 @@ public final class TopicRetentionCommand implements Runnable {
                         .formatted(
                                 name,
                                 RetentionText.kept(
-                                        RetentionChange.ruleIn(state),
+                                        RetentionText.ruleIn(state),
                                         new TopicPartitions(name, state).count()),
                                 by.equals("topic") ? "its own rule" : "the cluster's rule"));
     }

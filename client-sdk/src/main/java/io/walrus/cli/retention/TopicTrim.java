@@ -1,8 +1,10 @@
 package io.walrus.cli.retention;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.EntryCount;
 import io.walrus.cli.connection.OpenTransaction;
@@ -23,7 +25,6 @@ import java.util.function.UnaryOperator;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The arguments and the work that {@code topic trim} and {@code topic purge} share. */
@@ -36,16 +37,7 @@ final class TopicTrim {
             description = "The name of the topic, or one of its partitions, as in orders@2.")
     private String topic;
 
-    @Option(
-            names = "--yes",
-            description =
-                    "Confirm the removal, which cannot be undone. This option or --dry-run is required.")
-    private boolean isConfirmed;
-
-    @Option(
-            names = "--dry-run",
-            description = "Show what would be removed now, without changing anything.")
-    private boolean isTrial;
+    @Mixin private ChangeOptions review;
 
     /** What is removed from one partition. */
     private record Cut(String name, long topicId, long offset, boolean isNeeded, EntryCount count) {
@@ -66,16 +58,27 @@ final class TopicTrim {
             UnaryOperator<String> removed) {
         CommandLine command = spec.commandLine();
         String name = partition.select(command, topic);
-        if (!isConfirmed && !isTrial) {
+        WalrusCommand root = WalrusCommand.rootOf(spec);
+        if (!review.isConfirmed() && !review.isDryRun() && !review.asks(root)) {
             throw new CommandLine.ParameterException(
                     command,
                     "this permanently removes %s; add --yes to confirm, or --dry-run to count them"
                             .formatted(removed.apply(name)));
         }
-        WalrusCommand root = WalrusCommand.rootOf(spec);
+
         ServerConnection connection = root.connect(command, server);
-        for (Cut cut : plan(root, connection, TopicPartitions.of(connection, name), place)) {
-            if (isTrial) {
+        List<Cut> cuts = plan(root, connection, TopicPartitions.of(connection, name), place);
+        List<Cut> needed = cuts.stream().filter(Cut::isNeeded).toList();
+        if (!needed.isEmpty()) {
+            // All partitions have the same settings, and so lose the same guarantees.
+            var first = new RecordCommand.Trim(needed.get(0).name(), needed.get(0).offset());
+            ChangeOptions.warn(root, Preview.of(connection, first).sideEffects());
+            review.confirm(
+                    root,
+                    needed.stream().map(cut -> "This permanently removes " + cut.text() + "."));
+        }
+        for (Cut cut : cuts) {
+            if (review.isDryRun()) {
                 root.writeLine("would remove " + cut.text());
                 continue;
             }

@@ -15,7 +15,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "Entries are removed even if a cursor or a group has not read them. The remaining entries keep their offsets."
+            "Entries are removed even if a cursor or a group has not read them. The remaining entries keep their offsets.",
+            "A script must pass --yes or --dry-run."
         })
 public final class TopicTrimCommand implements Runnable {
 

@@ -1,19 +1,21 @@
 package io.walrus.cli.topic;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
-import io.walrus.cli.connection.TopicStates;
-import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.Confirmation;
-import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.retention.KeepOptions;
+import io.walrus.cli.retention.RetentionText;
 import io.walrus.client.TopicOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Retention;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,9 @@ final class StorageOptions {
 
     /** The feature level at which nodes compress and compact. */
     private static final int LEVEL = 9;
+
+    /** Protects unread entries, and has a limit so that it does not remove the read ones. */
+    private static final Retention NEUTRAL = new Retention(0, 0, 999_999_999_999_999_999L, true);
 
     @Option(
             names = "--compact",
@@ -129,19 +134,48 @@ final class StorageOptions {
     }
 
     /**
-     * Changes a topic, and warns about options that have no effect yet.
+     * Returns the requests that change an existing topic, in an order that removes nothing extra
+     * between them.
      *
-     * @param asks whether the user must agree before existing records are compacted
+     * @param rule the retention rule to set as well, if any
      */
-    void apply(
-            WalrusCommand root, ServerConnection connection, ConfigCommand change, boolean asks) {
-        String topic = change.topic();
-        TopicPartitions partitions = TopicPartitions.of(connection, topic);
-        boolean wasCompacted = isCompacted(partitions.state());
-        if (compacts && !wasCompacted && asks) {
-            confirm(root, connection, partitions);
+    List<Command> changes(
+            ServerConnection connection,
+            TopicPartitions topic,
+            Map<String, String> settings,
+            Optional<Retention> rule) {
+        String name = topic.name();
+        boolean wasCompacted = Preview.isCompacted(topic.state());
+        Optional<Retention> first = rule;
+        Optional<Retention> last = Optional.empty();
+        if (stopsCompacting && wasCompacted) {
+            // A node of version 0.3.0 would start to remove the records that were read.
+            boolean isUnsafe =
+                    RetentionText.ruleIn(topic.state()).equals(KeepOptions.UNREAD)
+                            && !Preview.isSupported(connection, name);
+            first = isUnsafe ? Optional.of(Retention.EVERYTHING) : Optional.empty();
+            last = rule;
+        } else if (compacts && !wasCompacted && rule.equals(Optional.of(KeepOptions.UNREAD))) {
+            first =
+                    Optional.of(
+                            Preview.isSupported(connection, name) ? NEUTRAL : Retention.EVERYTHING);
+            last = rule;
         }
-        connection.call(change);
+        var changes = new ArrayList<Command>();
+        first.ifPresent(one -> changes.add(new Command.Keep(name, Optional.of(one))));
+        if (!settings.isEmpty()) {
+            changes.add(new ConfigCommand(name, settings));
+        }
+        last.ifPresent(one -> changes.add(new Command.Keep(name, Optional.of(one))));
+        return changes;
+    }
+
+    boolean stopsCompacting() {
+        return stopsCompacting;
+    }
+
+    /** Warns about options that have no effect yet. */
+    void warn(WalrusCommand root, ServerConnection connection, String topic, boolean wasCompacted) {
         boolean isTuned =
                 lagMillisMin != null
                         || lagMillisMax != null
@@ -155,23 +189,6 @@ final class StorageOptions {
         if (compacts || compresses) {
             upgradeWarning(connection).ifPresent(root::note);
         }
-    }
-
-    private static void confirm(
-            WalrusCommand root, ServerConnection connection, TopicPartitions partitions) {
-        Map<String, JsonObject> states = partitions.states(connection);
-        TopicStates.addOpenEntries(connection, states);
-        if (!TopicStates.entries(states.values()).equals("0")
-                && !Confirmation.isGiven(
-                        root.streams(),
-                        "This permanently removes all but the latest record of each key from %s."
-                                .formatted(partitions.name()))) {
-            throw new CliFailure(ExitCode.REFUSED, "compaction was not turned on");
-        }
-    }
-
-    static boolean isCompacted(JsonObject state) {
-        return state.getString("compaction", "off").equals("on");
     }
 
     static Optional<String> upgradeWarning(ServerConnection connection) {

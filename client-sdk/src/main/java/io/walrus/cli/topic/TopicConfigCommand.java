@@ -1,19 +1,25 @@
 package io.walrus.cli.topic;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ChangeOptions;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.TextTable;
+import io.walrus.cli.retention.KeepOptions;
+import io.walrus.cli.retention.RetentionText;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -31,13 +37,11 @@ final class TopicConfigCommand implements Runnable {
 
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
+    @Mixin private ChangeOptions review;
     @Mixin private StorageOptions storage;
 
     @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
-
-    @Option(names = "--yes", description = "Do not ask for confirmation before compacting.")
-    private boolean isConfirmed;
 
     @Override
     public void run() {
@@ -47,10 +51,22 @@ final class TopicConfigCommand implements Runnable {
         ServerConnection connection = root.connect(spec.commandLine(), server);
         if (settings.isEmpty()) {
             show(root, connection, name);
-        } else {
-            boolean asks = !isConfirmed && root.streams().inIsTerminal();
-            storage.apply(root, connection, new ConfigCommand(name, settings), asks);
-            root.note("OK");
+            return;
+        }
+        TopicPartitions partitions = TopicPartitions.of(connection, name);
+        List<Command> changes = storage.changes(connection, partitions, settings, Optional.empty());
+        if (review.allows(root, Preview.of(connection, name, changes))) {
+            changes.forEach(connection::call);
+            boolean wasCompacted = Preview.isCompacted(partitions.state());
+            storage.warn(root, connection, name, wasCompacted);
+            boolean dropsGuard =
+                    wasCompacted
+                            && storage.stopsCompacting()
+                            && RetentionText.ruleIn(partitions.state()).equals(KeepOptions.UNREAD);
+            root.note(
+                    dropsGuard
+                            ? "OK: %s now keeps everything, so --keep-unread is off".formatted(name)
+                            : "OK");
         }
     }
 
@@ -59,7 +75,7 @@ final class TopicConfigCommand implements Runnable {
         JsonObject set = state.getJsonObject("settings", new JsonObject());
         boolean isCompressed =
                 !"uncompressed".equals(set.getString(ConfigCommand.COMPRESSION_TYPE));
-        boolean isCompacted = StorageOptions.isCompacted(state);
+        boolean isCompacted = Preview.isCompacted(state);
         TextTable table = new TextTable().words("OPTION").words("VALUE");
         table.row("compress", isCompressed ? "on" : "off");
         table.row(

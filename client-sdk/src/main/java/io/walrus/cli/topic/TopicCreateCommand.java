@@ -1,6 +1,8 @@
 package io.walrus.cli.topic;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ChangeOptions;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
@@ -11,7 +13,7 @@ import io.walrus.cli.input.ReplicasNumber;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.retention.KeepOptions;
-import io.walrus.cli.retention.RetentionChange;
+import io.walrus.cli.retention.RetentionText;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Partition;
@@ -32,13 +34,17 @@ import picocli.CommandLine.Spec;
 /** {@code walrus topic create TOPIC…}. */
 @CommandLine.Command(
         name = "create",
-        description = "Create topics unless they already exist.",
+        description = {
+            "Create topics unless they already exist.",
+            "The options also change an existing topic, with a warning about what it will lose."
+        },
         mixinStandardHelpOptions = true)
 final class TopicCreateCommand implements Runnable {
 
     @ParentCommand private TopicCommand group;
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
+    @Mixin private ChangeOptions review;
 
     @Parameters(
             arity = "1..*",
@@ -64,50 +70,148 @@ final class TopicCreateCommand implements Runnable {
     @Mixin private KeepOptions keep;
     @Mixin private StorageOptions storage;
 
+    /** The requests for one topic, and their preview if the topic exists. */
+    private record Plan(String topic, List<Command> requests, Optional<Preview> preview) {}
+
     @Override
     public void run() {
+        CommandLine command = spec.commandLine();
+        WalrusCommand root = group.root();
         boolean hasRule = keep.check(spec);
-        Map<String, String> settings = storage.settings(spec.commandLine());
-        int count = partitions == null ? 1 : partitions;
-        Limits.check(spec.commandLine(), "--partitions", count, 1, Partition.COUNT_MAX);
-        // All names are checked before the first is sent: a typing mistake changes nothing.
-        List<Command> commands = new ArrayList<>();
-        for (String topic : topics) {
-            String name = WalrusCommand.topic(spec.commandLine(), topic);
-            commands.add(
-                    count == 1
-                            ? new Command.Register(name)
-                            : new RecordCommand.Partitions(name, count));
-            if (replicas != null) {
-                commands.add(ReplicasNumber.forTopic(spec.commandLine(), name, replicas));
-            }
-        }
-        ServerConnection connection = group.root().connect(spec.commandLine(), server);
+        Map<String, String> settings = storage.settings(command);
+        Limits.check(
+                command,
+                "--partitions",
+                partitions == null ? 1 : partitions,
+                1,
+                Partition.COUNT_MAX);
+        // All arguments are checked before the first request: a typing mistake changes nothing.
+        List<String> names =
+                topics.stream().map(topic -> WalrusCommand.topic(command, topic)).toList();
+        names.forEach(this::replicasOf);
+        ServerConnection connection = root.connect(command, server);
+        boolean hasOptions =
+                hasRule || !settings.isEmpty() || replicas != null || partitions != null;
+        Map<String, JsonObject> existing =
+                hasOptions || review.isDryRun() ? TopicStates.of(connection, names) : Map.of();
         if (partitions != null) {
-            TopicStates.of(connection, topics).forEach(this::checkExisting);
+            existing.forEach(this::checkExisting);
         }
-        commands.forEach(connection::call);
+        var plans = new ArrayList<Plan>();
+        for (String name : names) {
+            plans.add(
+                    existing.containsKey(name)
+                            ? toChange(connection, name, hasRule, settings)
+                            : toCreate(connection, name, hasRule, settings));
+        }
+        if (review.isDryRun()) {
+            plans.forEach(this::print);
+        }
+        List<Preview> previews =
+                plans.stream()
+                        .flatMap(plan -> plan.preview().stream())
+                        .filter(Preview::changes)
+                        .toList();
+        ChangeOptions.warn(
+                root,
+                previews.stream()
+                        .map(
+                                one ->
+                                        one.topic()
+                                                + " already exists, so these options change its settings"));
+        if (review.allows(root, previews)) {
+            plans.forEach(
+                    plan ->
+                            apply(
+                                    connection,
+                                    plan,
+                                    existing.getOrDefault(plan.topic(), JsonObject.of())));
+            root.note("OK");
+        }
+    }
+
+    private Plan toCreate(
+            ServerConnection connection,
+            String name,
+            boolean hasRule,
+            Map<String, String> settings) {
+        var requests = new ArrayList<>(List.of(creationOf(name)));
+        requests.addAll(replicasOf(name));
         if (hasRule) {
-            // A topic may have existed, with entries and with a guard for the unread ones.
-            var change = new RetentionChange(group.root(), connection, keep);
-            for (String topic : topics) {
-                String name = WalrusCommand.topic(spec.commandLine(), topic);
-                TopicPartitions created = TopicPartitions.of(connection, name);
-                Retention current = RetentionChange.ruleIn(created.state());
-                Retention rule = keep.rule(spec.commandLine(), current);
-                String result = change.apply(created, Optional.of(rule), rule);
-                if (current.unread() && rule.unread()) {
-                    group.root().note(result);
-                }
-            }
+            Retention inherited = RetentionText.clusterRule(connection);
+            requests.add(
+                    new Command.Keep(name, Optional.of(keep.rule(spec.commandLine(), inherited))));
         }
         // After the rule, which decides whether a compacted topic also deletes.
-        for (String topic : settings.isEmpty() ? List.<String>of() : topics) {
-            var change =
-                    new ConfigCommand(WalrusCommand.topic(spec.commandLine(), topic), settings);
-            storage.apply(group.root(), connection, change, keep.asks(group.root()));
+        if (!settings.isEmpty()) {
+            requests.add(new ConfigCommand(name, settings));
         }
-        group.root().note("OK");
+        return new Plan(name, requests, Optional.empty());
+    }
+
+    private Plan toChange(
+            ServerConnection connection,
+            String name,
+            boolean hasRule,
+            Map<String, String> settings) {
+        if (!review.isDryRun()) {
+            // STATE can still show a topic that was just deleted through another node.
+            connection.call(creationOf(name));
+        }
+        TopicPartitions topic = TopicPartitions.of(connection, name);
+        Optional<Retention> rule = Optional.empty();
+        if (hasRule) {
+            rule =
+                    Optional.of(
+                            storage.stopsCompacting()
+                                    ? keep.rule(
+                                            spec.commandLine(), RetentionText.ruleIn(topic.state()))
+                                    : keep.rule(spec.commandLine(), connection, topic));
+        }
+        var requests = new ArrayList<>(replicasOf(name));
+        requests.addAll(storage.changes(connection, topic, settings, rule));
+        return new Plan(
+                name,
+                requests,
+                requests.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(Preview.of(connection, name, requests)));
+    }
+
+    private Command creationOf(String name) {
+        return partitions == null || partitions == 1
+                ? new Command.Register(name)
+                : new RecordCommand.Partitions(name, partitions);
+    }
+
+    private List<Command> replicasOf(String name) {
+        return replicas == null
+                ? List.of()
+                : List.of(ReplicasNumber.forTopic(spec.commandLine(), name, replicas));
+    }
+
+    private void print(Plan plan) {
+        WalrusCommand root = group.root();
+        if (plan.preview().filter(Preview::changes).isPresent()) {
+            root.writeLine("would change " + plan.topic());
+            ChangeOptions.print(root, plan.preview().get());
+        } else {
+            boolean isNew = plan.preview().isEmpty() && !plan.requests().isEmpty();
+            root.writeLine((isNew ? "would create " : "would not change ") + plan.topic());
+        }
+    }
+
+    private void apply(ServerConnection connection, Plan plan, JsonObject state) {
+        Optional<Retention> rule = Optional.empty();
+        for (Command request : plan.requests()) {
+            connection.call(request);
+            rule = request instanceof Command.Keep set ? set.rule() : rule;
+        }
+        if (rule.isPresent() && plan.preview().filter(Preview::changes).isPresent()) {
+            int count = new TopicPartitions(plan.topic(), state).count();
+            group.root().note(RetentionText.result(plan.preview().get(), rule.get(), true, count));
+        }
+        storage.warn(group.root(), connection, plan.topic(), Preview.isCompacted(state));
     }
 
     /** More partitions change where keys go, so that must not happen as a side effect. */

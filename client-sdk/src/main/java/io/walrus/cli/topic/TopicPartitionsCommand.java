@@ -2,6 +2,8 @@ package io.walrus.cli.topic;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ChangeOptions;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
@@ -39,6 +41,7 @@ final class TopicPartitionsCommand implements Runnable {
 
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
+    @Mixin private ChangeOptions review;
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
@@ -69,7 +72,8 @@ final class TopicPartitionsCommand implements Runnable {
                             .formatted(name, partitions.count()));
         } else if (count == partitions.count()) {
             root.note("OK: %s already has %s.".formatted(name, TopicPartitions.counted(count)));
-        } else {
+        } else if (review.allows(
+                root, Preview.of(connection, new RecordCommand.Partitions(name, count)))) {
             connection.call(
                     TopicPartitions.idIn(partitions.state()),
                     new RecordCommand.Partitions(name, count));

@@ -1,6 +1,9 @@
 package io.walrus.cli.topic;
 
+import io.walrus.cli.command.ChangeOptions;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.protocol.Command;
 import picocli.CommandLine;
@@ -25,6 +28,7 @@ final class TopicReadsCommand implements Runnable {
 
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
+    @Mixin private ChangeOptions review;
 
     @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
@@ -38,8 +42,12 @@ final class TopicReadsCommand implements Runnable {
     public void run() {
         WalrusCommand root = WalrusCommand.rootOf(spec);
         String name = WalrusCommand.topic(spec.commandLine(), topic);
-        root.connect(spec.commandLine(), server).call(reads(name));
-        root.note("OK");
+        Command.Reads change = reads(name);
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        if (review.allows(root, Preview.of(connection, change))) {
+            connection.call(change);
+            root.note("OK");
+        }
     }
 
     private Command.Reads reads(String name) {

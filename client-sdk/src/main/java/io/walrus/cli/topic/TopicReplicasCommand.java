@@ -1,6 +1,9 @@
 package io.walrus.cli.topic;
 
+import io.walrus.cli.command.ChangeOptions;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.input.ReplicasNumber;
 import io.walrus.protocol.Command;
@@ -19,6 +22,7 @@ final class TopicReplicasCommand implements Runnable {
 
     @Spec private CommandSpec spec;
     @Mixin private ServerOptions server;
+    @Mixin private ChangeOptions review;
 
     @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
     private String topic;
@@ -34,7 +38,10 @@ final class TopicReplicasCommand implements Runnable {
         WalrusCommand root = WalrusCommand.rootOf(spec);
         String name = WalrusCommand.topic(spec.commandLine(), topic);
         Command.Replicas set = ReplicasNumber.forTopic(spec.commandLine(), name, replicas);
-        root.connect(spec.commandLine(), server).call(set);
-        root.note(ReplicasNumber.next(set));
+        ServerConnection connection = root.connect(spec.commandLine(), server);
+        if (review.allows(root, Preview.of(connection, set))) {
+            connection.call(set);
+            root.note(ReplicasNumber.next(set));
+        }
     }
 }

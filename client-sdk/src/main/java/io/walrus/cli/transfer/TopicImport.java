@@ -2,6 +2,7 @@ package io.walrus.cli.transfer;
 
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.Preview;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
@@ -11,6 +12,7 @@ import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.retention.DelayWarning;
+import io.walrus.cli.retention.KeyWarning;
 import io.walrus.cli.transfer.ImportProgress.Position;
 import io.walrus.cli.transfer.ImportProgress.Routing;
 import io.walrus.client.AppendId;
@@ -63,6 +65,10 @@ final class TopicImport {
     private final Consumer<String> notes;
     private final Set<String> ignoredFields = new HashSet<>();
     private final CRC32C checksum = new CRC32C();
+
+    /** Whether an entry without a key still needs its warning. */
+    private boolean expectsKeys;
+
     private final Map<Integer, List<TopicRecord>> batch = new TreeMap<>();
     private int batchEntries;
     private int batchBytes;
@@ -97,6 +103,7 @@ final class TopicImport {
         this.source = source;
         this.file = file;
         this.delays = delays;
+        this.expectsKeys = Preview.isCompacted(partitions.state());
         this.notes = notes;
         if (file == null || !Files.exists(file)) {
             progress = ImportProgress.start(topic, first.topicId(), routing, first.openSegment());
@@ -171,6 +178,10 @@ final class TopicImport {
                         EntryLineParser.parse(line, (field, why) -> warn(before + 1, field, why));
                 TopicRecord record = entry.record();
                 delays.check(record.notBeforeMillis());
+                if (expectsKeys && record.key() == null) {
+                    expectsKeys = false;
+                    notes.accept(KeyWarning.text(progress.topic()));
+                }
                 limit.check(progress.topic(), record);
                 // A plain entry gains a byte of flags if its batch also has records.
                 int bytes =

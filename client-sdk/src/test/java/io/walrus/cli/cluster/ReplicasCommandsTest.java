@@ -20,9 +20,19 @@ class ReplicasCommandsTest extends CliAtServer {
             "segment_leaders":{"1":1,"2":2},"replicas_wanted":3,\
             "replicas":{"1":[1],"2":[1,2,3]},"missing_replicas":{"1":2}}""";
 
+    private void useWillingServer() {
+        useServerWithoutPreviews(
+                request -> {
+                    if (request instanceof Command.State state) {
+                        return Reply.Err.unknownTopic(state.topic());
+                    }
+                    return request instanceof Command.Topics ? new Reply.Json("[]") : Reply.ok();
+                });
+    }
+
     @Test
     void topicGetsANumberOfItsOwnAndTheUserHearsWhatHappensNext() {
-        useServer(request -> new Reply.Ok());
+        useWillingServer();
 
         CliRun run = run("topic", "replicas", "orders", "2");
 
@@ -31,38 +41,38 @@ class ReplicasCommandsTest extends CliAtServer {
                 .startsWith("OK: new segments of orders will have 2 replicas")
                 .contains("copied in the background")
                 .contains("check the progress with 'walrus topic describe orders'");
-        assertThat(server.received()).containsExactly(new Command.Replicas("orders", 2));
+        assertThat(changesReceived()).containsExactly(new Command.Replicas("orders", 2));
     }
 
     @Test
     void topicGoesBackToTheNumberOfTheCluster() {
-        useServer(request -> new Reply.Ok());
+        useWillingServer();
 
         assertThat(run("topic", "replicas", "orders", "0").err())
                 .contains("the cluster's default number of replicas");
         run("topic", "replicas", "orders", "as-cluster");
 
-        assertThat(server.received())
+        assertThat(changesReceived())
                 .containsExactly(
                         new Command.Replicas("orders", 0), new Command.Replicas("orders", 0));
     }
 
     @Test
     void clusterGetsANumberForAllTopics() {
-        useServer(request -> new Reply.Ok());
+        useWillingServer();
 
         assertThat(run("cluster", "replicas", "3").err())
                 .startsWith("OK: new segments will have 3 replicas")
                 .contains("check the progress with 'walrus cluster health'");
-        assertThat(server.received()).containsExactly(new Command.Factor(3));
+        assertThat(changesReceived()).containsExactly(new Command.Factor(3));
     }
 
     @Test
     void createSetsTheNumberOfEachNewTopic() {
-        useServer(request -> new Reply.Ok());
+        useWillingServer();
 
         assertThat(run("topic", "create", "a", "b", "--replicas", "1").err()).isEqualTo("OK\n");
-        assertThat(server.received())
+        assertThat(changesReceived())
                 .containsExactly(
                         new Command.Register("a"),
                         new Command.Replicas("a", 1),

@@ -25,7 +25,7 @@ final class PutBatchesTest extends CliAtServer {
         CliRun run = put(("x".repeat(1_000) + "\n").repeat(9_000), "--batch=300");
 
         assertThat(run.err()).isEqualTo("9000 of 9000 lines acknowledged\n");
-        assertThat(server.received())
+        assertThat(changesReceived())
                 .extracting(request -> ((Command) request).entries().size())
                 .containsOnly(300);
     }

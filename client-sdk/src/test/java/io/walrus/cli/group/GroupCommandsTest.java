@@ -89,7 +89,7 @@ class GroupCommandsTest extends CliAtServer {
     }
 
     private void useGroup(Reply state) {
-        useServer(
+        useServerWithoutPreviews(
                 request -> {
                     if (request instanceof GroupCommand.State) {
                         return state;
@@ -103,7 +103,7 @@ class GroupCommandsTest extends CliAtServer {
 
     @Test
     void listShowsHowEachGroupGetsOn() {
-        useServer(
+        useServerWithoutPreviews(
                 request ->
                         request instanceof GroupCommand.Names
                                 ? new Reply.Json("[\"g\"]")
@@ -143,14 +143,15 @@ class GroupCommandsTest extends CliAtServer {
     void redriveAsksUntilNothingMoreComesBack() {
         var left = new int[] {3, 2, 0};
         var asked = new int[1];
-        useServer(request -> new Reply.Json("{\"returned\":" + left[asked[0]++] + "}"));
+        useServerWithoutPreviews(
+                request -> new Reply.Json("{\"returned\":" + left[asked[0]++] + "}"));
 
         assertThat(run("group", "redrive", "t", "g").err()).isEqualTo("OK 5 entries\n");
     }
 
     @Test
     void deleteWantsAYesAndAWrongNameIsAUsageError() {
-        useServer(request -> Reply.ok());
+        useServerWithoutPreviews(request -> Reply.ok());
 
         assertThat(run("group", "delete", "t", "g").err()).contains("--yes");
         assertThat(run("group", "delete", "t", "g", "--yes").exitCode()).isZero();

@@ -44,7 +44,7 @@ class ReplTest {
         assertThat(run.out()).isEqualTo("hello world\n{\"current_segment\": 1}\n");
         assertThat(run.err()).isEqualTo("OK\nOK\n");
         assertThat(server.connections()).isEqualTo(1);
-        assertThat(server.received()).hasSize(4);
+        assertThat(server.received()).hasSize(5);
     }
 
     @Test

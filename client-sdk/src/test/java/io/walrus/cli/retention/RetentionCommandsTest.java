@@ -13,9 +13,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Saying how much of a topic is kept, and seeing what that removes. */
+/**
+ * Saying how much of a topic is kept, and seeing what that removes, with a node of an earlier
+ * release.
+ */
 class RetentionCommandsTest extends CliAtServer {
 
     private static final Retention WEEK = new Retention(604_800_000, 0, 0, false);
@@ -27,8 +31,11 @@ class RetentionCommandsTest extends CliAtServer {
 
     /** A server with the topic {@code orders}, where the topic and the cluster have that rule. */
     private void useServerWith(String rule, String excess) {
-        useServer(
+        useServerWithoutPreviews(
                 request -> {
+                    if (request.equals(new Command.State("a"))) {
+                        return Reply.Err.unknownTopic("a");
+                    }
                     if (request instanceof Command.State || request instanceof Command.Metrics) {
                         return new Reply.Json("{\"retention\":\"" + rule + "\"}");
                     }
@@ -155,21 +162,30 @@ class RetentionCommandsTest extends CliAtServer {
 
     @Test
     void trialAsksAndChangesNothing() {
-        useServer(request -> new Reply.Json(EXCESS.formatted("false")));
+        useServerWithoutPreviews(request -> new Reply.Json(EXCESS.formatted("false")));
 
         assertThat(run("topic", "retention", "orders", "--keep-age", "7d", "--dry-run").out())
                 .isEqualTo(
                         "would remove 3 segments with 3,000,000 entries, 3 GiB on each replica\n");
 
-        assertThat(server.received())
-                .containsExactly(
-                        new Command.State("orders"),
-                        new Command.Excess("orders", Optional.of(WEEK)));
+        assertThat(changesReceived()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"unread,config orders --no-compact", "age=5,retention orders --as-cluster"})
+    void compactedTopicKeepsItsKeys(String rule, String command) {
+        var state = new Reply.Json("{\"compaction\":\"on\",\"retention\":\"" + rule + "\"}");
+        useServerWithoutPreviews(request -> request instanceof Command.State ? state : Reply.ok());
+
+        assertThat(run(("topic " + command).split(" ")).exitCode()).isZero();
+
+        assertThat(changesReceived())
+                .startsWith(new Command.Keep("orders", Optional.of(Retention.EVERYTHING)));
     }
 
     @Test
     void ruleInForceIsShown() {
-        useServer(
+        useServerWithoutPreviews(
                 request ->
                         new Reply.Json(
                                 "{\"retention\":\"age=5400000\",\"retention_of\":\"topic\"}"));
@@ -182,7 +198,7 @@ class RetentionCommandsTest extends CliAtServer {
 
     @Test
     void clusterGetsARuleAndATrialListsTheTopicsThatItIsFor() {
-        useServer(
+        useServerWithoutPreviews(
                 request -> {
                     if (request instanceof Command.Topics) {
                         return new Reply.Json("[\"clicks\",\"own\"]");
@@ -207,7 +223,7 @@ class RetentionCommandsTest extends CliAtServer {
 
     @Test
     void trialThatFindsNothingSaysSo() {
-        useServer(
+        useServerWithoutPreviews(
                 request ->
                         new Reply.Json(
                                 request instanceof Command.Topics
@@ -217,7 +233,7 @@ class RetentionCommandsTest extends CliAtServer {
         assertThat(run("topic", "retention", "clicks", "--keep-unread", "--dry-run").out())
                 .isEqualTo("would remove nothing\n");
         assertThat(run("cluster", "retention", "--keep-unread", "--dry-run").err())
-                .isEqualTo("would remove nothing\n");
+                .endsWith("would remove nothing\n");
     }
 
     @Test
@@ -234,7 +250,7 @@ class RetentionCommandsTest extends CliAtServer {
 
     @Test
     void listOfCursorsSaysWhoMissedEntries() {
-        useServer(
+        useServerWithoutPreviews(
                 request -> {
                     if (request instanceof Command.PlaceAt) {
                         return new Reply.Place(4, 5);

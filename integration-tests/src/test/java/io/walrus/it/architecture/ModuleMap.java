@@ -64,7 +64,7 @@ final class ModuleMap {
             cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol text
             cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client protocol
             cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client protocol text
-            cli.fastpath            : cli.connection cli.entry cli.output client protocol
+            cli.fastpath            : cli.connection cli.entry cli.output cli.retention client protocol
             cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol text
             cli.ClassArchiveTraining : cli.connection cli.fastpath client
             cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol text
@@ -88,7 +88,7 @@ final class ModuleMap {
             node.replica            : metadata metadata.lease node.peer node.segment node.storage node.task protocol wal
             node.retention          : metadata metadata.lease node.peer node.segment node.storage node.task protocol
             node.compaction         : metadata metadata.lease node.read node.replica node.retention node.segment node.storage node.task protocol
-            node.topic              : metadata node.replica node.segment node.storage node.task node.upgrade protocol
+            node.topic              : metadata node.replica node.retention node.segment node.storage node.task node.upgrade protocol text
             node.participant        : metadata node.segment node.storage node.task protocol
             node.append             : metadata metadata.lease node.participant node.peer node.read node.segment node.storage node.task node.upgrade node.wait protocol
             node.cursor             : metadata node.coordinator node.plane node.read node.replica node.routing node.segment node.storage node.task node.topic node.upgrade protocol

@@ -76,6 +76,7 @@ public final class AppendRouter {
     private final AppendQueues<String> forOneSegment;
     private final List<AppendQueues<String>> all;
     private final AppendQueues<Sender> transactional;
+    private final KeylessAppends keyless = new KeylessAppends();
     private final PartitionTransactions transactions;
     private final Ticker ticker = new Ticker(this::tick);
     private final Ticker hangTicker = new Ticker(this::abandonIfDiskHangs);
@@ -146,6 +147,7 @@ public final class AppendRouter {
      */
     public void submit(
             String topic, AppendRequest request, long deadlineNanos, AppendListener listener) {
+        keyless.check(topic, request);
         if (request.transaction() == null) {
             queuesFor(request).submit(topic, request, deadlineNanos, listener);
             return;
@@ -233,6 +235,7 @@ public final class AppendRouter {
 
     /** Hands over transactions, and forgets the queues of deleted topics. */
     public void onChange(ViewChange change) {
+        keyless.onChange(change);
         transactions.onChange(change);
         if (change.topics().isPresent()) {
             change.topics().get().forEach(this::forgetIfOver);

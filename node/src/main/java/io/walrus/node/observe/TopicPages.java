@@ -76,7 +76,7 @@ public final class TopicPages {
     public CompletionStage<ObjectNode> topic(TopicMetadata topic) {
         ObjectNode row = reports.brief(topic);
         row.put("id", topic.id()).put("reads", topic.reads().word());
-        row.put("hasOwnRetention", topic.retention().isPresent());
+        row.put("hasOwnRetention", !view.limitsApplyTo(topic));
         ObjectNode settings = row.putObject("settings");
         topic.settings().forEach(settings::put);
         settings.remove(TopicSettings.COMPACTION_ENABLED);

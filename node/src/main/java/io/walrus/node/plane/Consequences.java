@@ -20,7 +20,7 @@ public record Consequences(
         List<EndedGuarantee> ended,
         Counts counts) {
 
-    /** PREVIEW. */
+    /** PREVIEW, which is never forwarded, so the reply of another release is never decoded. */
     public static final ReplyCodec<Consequences> CODEC =
             ReplyCodec.json(Consequences::toJson, Consequences::in);
 

@@ -54,10 +54,7 @@ public record EndedGuarantee(Kind kind, String message) {
 
         static Side of(ClusterMetadata view, String name) {
             TopicMetadata topic = view.topic(name).orElseThrow();
-            return new Side(
-                    topic,
-                    SettingsChange.ownRuleOf(topic).orElse(view.retentionOf(topic)),
-                    view.replicasOf(topic));
+            return new Side(topic, view.retentionOf(topic), view.replicasOf(topic));
         }
 
         boolean compacts() {
@@ -293,6 +290,8 @@ public record EndedGuarantee(Kind kind, String message) {
     }
 
     private static String time(long millis) {
-        return millis == Long.MAX_VALUE ? "never" : TimeSpan.text(Duration.ofMillis(millis));
+        return millis == Long.MAX_VALUE
+                ? "an unlimited time"
+                : TimeSpan.text(Duration.ofMillis(millis));
     }
 }

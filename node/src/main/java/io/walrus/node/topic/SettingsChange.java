@@ -1,5 +1,6 @@
 package io.walrus.node.topic;
 
+import static io.walrus.metadata.RetentionRule.NEUTRAL;
 import static io.walrus.metadata.TopicSettings.CLEANUP_POLICY;
 import static io.walrus.metadata.TopicSettings.COMPACTION_ENABLED;
 import static io.walrus.metadata.TopicSettings.COMPACTION_LAG_MILLIS_MAX;
@@ -38,13 +39,6 @@ public final class SettingsChange {
      */
     private static final RetentionRule UNREAD = new RetentionRule(0, 0, 0, true);
 
-    /**
-     * Holds compaction back and removes nothing, under any settings and in every release. Its limit
-     * is the highest that clients can parse.
-     */
-    private static final RetentionRule NEUTRAL =
-            new RetentionRule(0, 0, 999_999_999_999_999_999L, true);
-
     private SettingsChange() {}
 
     /** Returns the settings to store for a new topic. */
@@ -81,11 +75,7 @@ public final class SettingsChange {
 
     /** Returns a topic's own rule, without the placeholder that an interrupted change can leave. */
     public static Optional<RetentionRule> ownRuleOf(TopicMetadata topic) {
-        RetentionRule meant =
-                TopicSettings.isCompactionEnabled(topic.settings())
-                        ? UNREAD
-                        : RetentionRule.EVERYTHING;
-        return topic.retention().map(rule -> rule.equals(NEUTRAL) ? meant : rule);
+        return topic.retention().map(rule -> rule.meantFor(topic.settings()));
     }
 
     /** Returns the commands for KEEP. A compacted topic never gets the cluster's limits from it. */
@@ -115,7 +105,7 @@ public final class SettingsChange {
         boolean optsIn = TopicSettings.isCompacted(edits);
         if (optsIn && TopicSettings.isCompacted(topic.settings())) {
             wanted.put(CLEANUP_POLICY, topic.settings().get(CLEANUP_POLICY));
-        } else if (optsIn && rule.filter(RetentionRule::isLimited).isPresent()) {
+        } else if (optsIn && ownRuleOf(topic).filter(RetentionRule::isLimited).isPresent()) {
             wanted.put(CLEANUP_POLICY, "compact,delete");
         } else if (optsIn && rule.isEmpty()) {
             // The cluster's rule would remove the only record of a key that is rarely written.

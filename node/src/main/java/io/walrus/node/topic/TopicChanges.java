@@ -200,6 +200,7 @@ public final class TopicChanges {
 
     /** Deletes this topic, and not a later one of the same name. */
     public Future<Void> delete(TopicMetadata topic) {
+        EndedGuarantee.log(EndedGuarantee.ofDeletion(topic));
         return Refusals.applied(
                         metadata.propose(new MetadataCommand.DeleteTopic(topic.name(), topic.id())),
                         "the topic may have been deleted; check with 'walrus topic list'")
@@ -212,9 +213,7 @@ public final class TopicChanges {
 
     /** Sets the read rule of the shared cursor; takes effect when its owner sees the change. */
     public Future<Void> setReads(TopicMetadata topic, ReadRule rule) {
-        return Refusals.applied(
-                metadata.propose(new MetadataCommand.SetReads(topic.name(), topic.id(), rule)),
-                IF_UNKNOWN);
+        return apply(List.of(new MetadataCommand.SetReads(topic.name(), topic.id(), rule)));
     }
 
     /** Applies the edits of CONFIG to the latest settings, which another node may have changed. */
@@ -254,6 +253,11 @@ public final class TopicChanges {
         } catch (IllegalArgumentException invalid) {
             return TopicAdmin.badRequest(invalid);
         }
+        return apply(commands);
+    }
+
+    private Future<Void> apply(List<MetadataCommand> commands) {
+        EndedGuarantee.log(metadata.view(), commands);
         Future<Void> applied = Future.succeededFuture();
         for (MetadataCommand command : commands) {
             applied = applied.compose(before -> propose(command));
@@ -261,7 +265,7 @@ public final class TopicChanges {
         return applied;
     }
 
-    /** KEEP is older than the error code for a missing feature, and keeps its own. */
+    /** The verbs that are older than partitions keep their error code for a missing feature. */
     private Future<Void> propose(MetadataCommand command) {
         CompletionStage<Outcome> proposed = Upgrades.propose(metadata, command);
         return command instanceof PartitionCommand
@@ -271,10 +275,7 @@ public final class TopicChanges {
 
     /** The same for all topics that have no rule of their own. */
     public Future<Void> setDefaultRetention(RetentionRule rule) {
-        return Refusals.applied(
-                Upgrades.propose(
-                        metadata, new MetadataCommand.SetRetention("", 0, Optional.of(rule))),
-                IF_UNKNOWN);
+        return apply(List.of(new MetadataCommand.SetRetention("", 0, Optional.of(rule))));
     }
 
     /** Sets how many replicas the topic's segments are to have. */
@@ -288,7 +289,7 @@ public final class TopicChanges {
     }
 
     private Future<Void> setReplicas(MetadataCommand.SetReplicas set) {
-        return Refusals.applied(Upgrades.propose(metadata, set), IF_UNKNOWN)
+        return apply(List.of(set))
                 .compose(
                         applied ->
                                 Future.fromCompletionStage(

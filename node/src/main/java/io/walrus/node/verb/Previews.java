@@ -93,7 +93,7 @@ public final class Previews {
         }
         if (changes.get(0) instanceof RecordCommand.Trim trim) {
             return plane.offsets(stored)
-                    .map(range -> ofTrim(view, topic, range, trim.topicOffset()));
+                    .compose(range -> ofTrim(view, topic, range, trim.topicOffset()));
         }
         if (changes.get(0) instanceof GroupCommand.Set set) {
             return plane.group(stored, set.group())
@@ -107,7 +107,7 @@ public final class Previews {
         }
     }
 
-    private static Consequences ofTrim(
+    private Future<Consequences> ofTrim(
             ClusterMetadata view, TopicMetadata partition, OffsetRange range, long offset) {
         if (offset > range.end()) {
             throw new RefusedException(
@@ -117,14 +117,11 @@ public final class Previews {
         }
         long start = Math.max(offset, range.start());
         ReadableEntries entries = TopicOffsets.readable(partition, unsealed -> 0);
-        long removed = entries.withOffsets(range.start(), start).count();
         long kept = entries.withOffsets(start, range.end()).count();
-        return result(
-                view,
-                partition,
-                start > range.start(),
-                EndedGuarantee.ofTrim(view, partition, offset),
-                new Counts(0, removed, 0, kept, 0, 0, true));
+        List<EndedGuarantee> ended = EndedGuarantee.ofTrim(view, partition, offset);
+        return plane.lag(partition, entries.withOffsets(range.start(), start), range.start())
+                .map(removed -> new Counts(0, removed, 0, kept, 0, 0, true))
+                .map(counts -> result(view, partition, start > range.start(), ended, counts));
     }
 
     private static Consequences ofGroup(
@@ -139,7 +136,18 @@ public final class Previews {
                 partition,
                 !ended.isEmpty() || group.maxDeliveries() != set.maxDeliveries(),
                 ended,
-                Counts.NONE);
+                new Counts(
+                        0,
+                        0,
+                        0,
+                        group.waiting()
+                                + group.taken()
+                                + group.overdue()
+                                + group.delayed()
+                                + group.deadLetters(),
+                        0,
+                        0,
+                        true));
     }
 
     private Future<Consequences> ofSettings(

@@ -169,6 +169,7 @@ class SettingsChangeTest {
             apply(
                     SettingsChange.editing(view, topic(), Map.of(POLICY, "delete"))
                             .subList(0, applied));
+            assertThat(view.retentionOf(topic()).isLimited()).isFalse();
 
             edit(Map.of(POLICY, "delete"));
 

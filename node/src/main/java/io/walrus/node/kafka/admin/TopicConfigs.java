@@ -495,7 +495,7 @@ final class TopicConfigs {
     static SortedMap<String, String> setOn(TopicMetadata topic) {
         SortedMap<String, String> configs = new TreeMap<>(topic.settings());
         configs.remove(TopicSettings.COMPACTION_ENABLED);
-        Optional<RetentionRule> rule = topic.retention();
+        Optional<RetentionRule> rule = SettingsChange.ownRuleOf(topic);
         if (!deletes(configs) && rule.filter(own -> !own.isLimited()).isPresent()) {
             return configs;
         }

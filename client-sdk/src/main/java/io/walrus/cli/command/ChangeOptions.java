@@ -1,0 +1,97 @@
+package io.walrus.cli.command;
+
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.Confirmation;
+import io.walrus.cli.output.ExitCode;
+import java.util.List;
+import java.util.stream.Stream;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code --dry-run} and {@code --yes}, for a change that may remove entries or end a guarantee. A
+ * person at a terminal is asked first, and a script gets the warnings and continues.
+ */
+public final class ChangeOptions {
+
+    private static final int LINES_MAX = 20;
+
+    @Option(
+            names = "--dry-run",
+            description =
+                    "Show what would be removed and which guarantees would end, without changing anything.")
+    private boolean isDryRun;
+
+    @Option(
+            names = "--yes",
+            description = "Confirm the change, instead of being asked at a terminal.")
+    private boolean isConfirmed;
+
+    public boolean isDryRun() {
+        return isDryRun;
+    }
+
+    public boolean isConfirmed() {
+        return isConfirmed;
+    }
+
+    /** Whether a person will be asked before anything is lost. */
+    public boolean asks(WalrusCommand root) {
+        return !isConfirmed && !isDryRun && root.streams().inIsTerminal();
+    }
+
+    /** Like {@link #allows(WalrusCommand, List)}, and also prints the result of a dry run. */
+    public boolean allows(WalrusCommand root, Preview preview) {
+        if (isDryRun) {
+            print(root, preview);
+        }
+        return allows(root, List.of(preview));
+    }
+
+    /** Prints the warnings, fails if the user declines, and returns false for a dry run. */
+    public boolean allows(WalrusCommand root, List<Preview> previews) {
+        warn(root, previews.stream().flatMap(Preview::warnings));
+        if (isDryRun && previews.stream().anyMatch(Preview::isFromEarlierRelease)) {
+            root.note(
+                    "note: the node runs an earlier release, which does not report the guarantees that would end");
+        }
+        if (previews.stream().anyMatch(Preview::needsConsent)) {
+            confirm(
+                    root,
+                    previews.stream()
+                            .filter(one -> one.entries() > 0)
+                            .map(
+                                    one ->
+                                            "This permanently removes from %s: %s."
+                                                    .formatted(one.topic(), one.removed())));
+        }
+        return !isDryRun;
+    }
+
+    /** Prints the result of a dry run. */
+    public static void print(WalrusCommand root, Preview preview) {
+        preview.outcome().forEach(root::writeLine);
+    }
+
+    public static void warn(WalrusCommand root, Stream<String> warnings) {
+        limited(warnings.distinct()).forEach(warning -> root.note("warning: " + warning));
+    }
+
+    /** If a person is to be asked, shows these lines, and fails unless the answer is yes. */
+    public void confirm(WalrusCommand root, Stream<String> removals) {
+        if (asks(root)
+                && !Confirmation.isGiven(
+                        root.streams(), String.join(System.lineSeparator(), limited(removals)))) {
+            throw new CliFailure(ExitCode.REFUSED, "nothing was changed");
+        }
+    }
+
+    private static List<String> limited(Stream<String> lines) {
+        List<String> all = lines.toList();
+        return all.size() <= LINES_MAX
+                ? all
+                : Stream.concat(
+                                all.stream().limit(LINES_MAX),
+                                Stream.of("and %,d more".formatted(all.size() - LINES_MAX)))
+                        .toList();
+    }
+}
