@@ -91,6 +91,17 @@ class RecoverCommandTest {
     }
 
     @Test
+    void summaryWarnsAboutTransactions() {
+        try (NodeFixture node = NodeFixture.start(root);
+                RawClient client = node.connect()) {
+            assertThat(client.ask("TXINIT id 1000")).contains("producer");
+        }
+
+        assertThat(recover(root, NO_TERMINAL, "--dry-run")).isZero();
+        assertThat(output).contains("A commit is incomplete if");
+    }
+
+    @Test
     void directoryWithoutBothFoldersIsRefused() throws IOException {
         assertThat(recover(root, NO_TERMINAL, "--yes")).isEqualTo(1);
         assertThat(output).contains("expected the metadata of a member");

@@ -89,6 +89,10 @@ final class ClusterAcceptLossCommand implements Runnable {
         if (count > segments.size()) {
             root.writeLine("and " + counted(count - segments.size()) + " more");
         }
+        if (missing.getBoolean("uses_transactions", false)) {
+            root.note(
+                    "Committed transactions lose their changes in these segments, and keep their other changes. Open ones that may have lost a change are aborted.");
+        }
     }
 
     private void giveUp(
@@ -135,7 +139,7 @@ final class ClusterAcceptLossCommand implements Runnable {
                     "the latest commits of named cursors, partition %d, segment %d: cursors that were in use may move back to their last checkpoint, which is about a second older"
                             .formatted(partition, number);
             case "transactions" ->
-                    "the state of transactions, partition %d, segment %d: if its coordinator needs this segment, it forgets its transactional ids and aborts their unfinished transactions; one that was committing may take effect only in part"
+                    "the state of transactions, partition %d, segment %d: if its coordinator needs this segment, it forgets its transactional ids and aborts their open transactions; a commit whose decision is lost may take effect only in part"
                             .formatted(partition, number);
             default -> "topic %s, segment %d: %s".formatted(name, number, consequence(segment));
         };

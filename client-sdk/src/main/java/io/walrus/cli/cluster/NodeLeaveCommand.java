@@ -39,7 +39,8 @@ public final class NodeLeaveCommand implements Runnable {
 
     @Option(
             names = "--force",
-            description = "Leave even if some entries become unreadable as a result.")
+            description =
+                    "Leave even if some entries become unreadable as a result, which may leave committed transactions incomplete.")
     private boolean force;
 
     @Override

@@ -41,6 +41,7 @@ public final class NodeRemoveCommand implements Runnable {
             // Without --force, the cluster refuses a removal that could lose entries.
             root.note(
                     "Any entries that only this node held can no longer be read."
+                            + " Committed transactions that included them are incomplete."
                             + " Run 'walrus cluster accept-loss' to list them and move all readers past them.");
         }
     }

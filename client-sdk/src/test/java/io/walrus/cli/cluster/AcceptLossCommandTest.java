@@ -59,6 +59,18 @@ final class AcceptLossCommandTest extends CliAtServer {
     }
 
     @Test
+    void warnsThatCommittedTransactionsLoseTheirParts() {
+        useServer(
+                request ->
+                        new Reply.Json(
+                                MISSING.replace(
+                                        "\"count\"", "\"uses_transactions\":true,\"count\"")));
+
+        assertThat(run("cluster", "accept-loss", "--dry-run").err())
+                .contains("Committed transactions lose their changes in these segments");
+    }
+
+    @Test
     void terminalAsksFirst() {
         useServer(request -> new Reply.Json(MISSING));
 

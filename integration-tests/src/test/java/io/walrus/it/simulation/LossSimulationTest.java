@@ -11,7 +11,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Destroys more than the replicas cover while clients work. Whether or not the data returns, one
- * command must bring the topics back into use, and {@link Jobs} judges what the clients saw.
+ * command must bring the topics back into use, and {@link Jobs} and {@link TransactionsUnderLoss}
+ * judge what the clients saw.
  */
 final class LossSimulationTest {
     private static final int SEEDS =
@@ -36,8 +37,10 @@ final class LossSimulationTest {
 
     private static void run(Timeline time, Script script) {
         Clients clients = script.clients;
-        script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
+        script.cluster.levels.upgrade(
+                time.oneOf(List.of(FeatureLevel.RECOVERY, FeatureLevel.NEWEST)));
         List<Jobs> topics = List.of(new Jobs(clients, "single", 1), new Jobs(clients, "triple", 3));
+        var transactions = new TransactionsUnderLoss(clients);
         var faults = new LossFaults(clients);
         for (int left = time.between(1, 3); left > 0; left--) {
             time.runFor(time.between(500, 5_000));
@@ -55,6 +58,7 @@ final class LossSimulationTest {
 
         new Convergence(script.cluster).await();
         topics.forEach(Jobs::check);
+        transactions.check();
         NodeHealthCheck.awaitHealthy(script.cluster);
     }
 

@@ -51,7 +51,11 @@ final class NativeTransactions implements TransactionClient.Protocol {
 
     @Override
     public Future<Boolean> init() {
-        return send(new TransactionCommand.Init(producer.id(), TransactionClient.TIMEOUT_MILLIS))
+        return init(TransactionClient.TIMEOUT_MILLIS);
+    }
+
+    Future<Boolean> init(int timeoutMillis) {
+        return send(new TransactionCommand.Init(producer.id(), timeoutMillis))
                 .map(this::startEpoch)
                 .compose(
                         isStarted ->
@@ -82,13 +86,17 @@ final class NativeTransactions implements TransactionClient.Protocol {
 
     @Override
     public Future<Boolean> append(String topic, int partition, List<String> values) {
+        return sendAppend(topic, partition, values).map(reply -> !(reply instanceof Reply.Err));
+    }
+
+    Future<Reply> sendAppend(String topic, int partition, List<String> values) {
         String name = topic + "@" + partition;
         int sequence = sequences.merge(name, values.size(), Integer::sum) - values.size();
         List<Buffer> records =
                 values.stream()
                         .map(value -> RecordFormat.encode(TopicRecord.of(value, value)))
                         .toList();
-        return change(
+        return sendWithCopy(
                 new TransactionCommand.AppendRecords(name, 0, producer, true, sequence, records));
     }
 

@@ -11,6 +11,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.topic.NewTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -92,6 +93,18 @@ final class ScriptedStateReplicasTest {
                     script.clients.insist(new Command.Replicas(TOPIC, 2));
                     time.runFor(11_000);
                     assertThat(topic(script, LETTERS).replicas()).isEqualTo(3);
+                });
+    }
+
+    @Test
+    void segmentWithAReplacedDiskEndsAlthoughItsTopicWasLowered() {
+        run(
+                script -> {
+                    new LossFaults(script.clients).replaceDisks(List.of(script.replicas().get(1)));
+                    script.append(List.of("a"));
+                    time.runFor(7_000);
+
+                    assertThat(script.replicas()).hasSize(1);
                 });
     }
 

@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.cli.backup.BackupCommands;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.TopicName;
+import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -109,6 +112,8 @@ final class ScriptedTransactionLossTest {
                         faults.replaceDisks(List.of(only));
                     }
                     test.time.runFor(3_000);
+                    var missing = (Reply.Json) test.clients.insist(new LossCommand.Missing(TOPIC));
+                    assertThat(missing.text()).contains("\"uses_transactions\":true");
 
                     assertCannotCommit(test);
                     faults.acceptLoss(LossCommand.ALL);
@@ -151,6 +156,40 @@ final class ScriptedTransactionLossTest {
 
                     assertCannotCommit(test);
                     test.assertReads(OTHER);
+                });
+    }
+
+    @Test
+    void transactionThatHasLostItsKafkaOffsetsCannotCommit() {
+        run(
+                FeatureLevel.SAFEGUARDS,
+                test -> {
+                    test.clients.insist(new Command.Register(TransactionWorkload.TASKS));
+                    var kafka = new KafkaTransactor(test.clients, new KafkaPorts(test.cluster), 2);
+                    test.time.runFor(1_000);
+                    assertThat(test.clients.await(kafka.init())).isTrue();
+                    Machine survivor = test.leaderOf(TransactionScript.stateTopicOf(kafka.id));
+                    String offsets =
+                            TopicName.ofPartition(
+                                    OffsetsTopic.NAME,
+                                    Math.floorMod(
+                                            kafka.id.hashCode(), CommittedOffsets.PARTITIONS));
+                    if (test.leaderOf(offsets).id == survivor.id) {
+                        test.roll(offsets);
+                    }
+                    refuse(survivor, Verb.STORE);
+                    assertThat(
+                                    test.clients.await(
+                                            kafka.consume(
+                                                    new TransactionChecker(test.time, false)
+                                                            .begin(kafka.id))))
+                            .isTrue();
+
+                    recover(test, survivor);
+
+                    assertThat(test.clients.await(kafka.end(true)))
+                            .isEqualTo(TransactionChecker.Outcome.REFUSED);
+                    assertLogged("of " + offsets + " may have lost entries");
                 });
     }
 

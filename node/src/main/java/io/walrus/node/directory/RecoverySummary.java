@@ -49,6 +49,7 @@ public final class RecoverySummary {
                         + " last acknowledged entries may be lost, and cursors and groups may"
                         + " deliver entries again:",
                 summary.byTopic(plan.unsealed()));
+        summary.transactions();
         summary.level(plan.recovered().featureLevel());
         summary.metadata(recovery.stored());
         return String.join(System.lineSeparator(), summary.lines) + System.lineSeparator();
@@ -74,6 +75,17 @@ public final class RecoverySummary {
                                         "topic"),
                                 count(cursors, "named cursor"),
                                 count(groups, "group")));
+    }
+
+    private void transactions() {
+        if (last.topic(TopicKind.TRANSACTIONS_TOPIC).isPresent()) {
+            section(
+                    "Transactions. After the start, the node logs a warning for each recent one that is affected:",
+                    List.of(
+                            "A commit that this node knows of is completed with the changes that remain.",
+                            "An open transaction that may have lost a change is aborted.",
+                            "A commit is incomplete if one of its changes, or its decision, is among the lost entries."));
+        }
     }
 
     /** Without a majority, the operator cannot upgrade first. */

@@ -243,8 +243,16 @@ public final class ReplicaMonitor {
     private boolean hasTooFew(
             ClusterMetadata view, Set<Integer> live, TopicMetadata topic, SegmentMetadata open) {
         return self.opened(open)
-                && open.liveHolders(view, live).size()
-                        < Math.min(view.replicasOf(topic), live.size());
+                && (open.liveHolders(view, live).size()
+                                < Math.min(view.replicasOf(topic), live.size())
+                        || hasReplacedStore(view, open));
+    }
+
+    /** Such a follower never catches up, even if the topic no longer needs that many replicas. */
+    private static boolean hasReplacedStore(ClusterMetadata view, SegmentMetadata open) {
+        return open.replicas().stream()
+                .flatMap(id -> view.node(id).stream())
+                .anyMatch(node -> !open.isAt(node.id(), node.storeId()));
     }
 
     private boolean hasTooFew(StoredSegment segment) {

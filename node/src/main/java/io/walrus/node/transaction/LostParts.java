@@ -93,8 +93,7 @@ final class LostParts {
         if (now == null || now.id() <= participant.topic().id()) {
             return false;
         }
-        // No boot of any node has led a restored segment.
-        return now.firstSegment().leaderBoot() == 0
+        return now.segmentAfterRestore().isPresent()
                 || transaction.includes(Participant.of(StoredTopic.of(now)));
     }
 

@@ -13,6 +13,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.maintenance.AbandonedSegments;
 import io.walrus.node.segment.Refusals;
@@ -245,7 +246,13 @@ public final class Losses {
         var rows = new JsonArray();
         lost.stream().limit(LISTED_MAX).forEach(one -> rows.add(row(view, one, byId)));
         return new Reply.Json(
-                new JsonObject().put("count", lost.size()).put("segments", rows).encode());
+                new JsonObject()
+                        .put("count", lost.size())
+                        .put("segments", rows)
+                        .put(
+                                "uses_transactions",
+                                view.topic(TopicKind.TRANSACTIONS_TOPIC).isPresent())
+                        .encode());
     }
 
     private static JsonObject row(ClusterMetadata view, Lost lost, Map<Long, TopicMetadata> byId) {
