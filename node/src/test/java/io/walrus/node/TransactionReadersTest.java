@@ -149,6 +149,11 @@ final class TransactionReadersTest {
         }
         aborted.end(false);
 
+        cluster.run("COMMIT " + topic + " done 1 6", "COMMIT " + topic + " far 1 0");
+        await().untilAsserted(
+                        () ->
+                                assertThat(cli("cursor list " + topic).rows())
+                                        .contains("done 1 6 0", "far 1 0 30008"));
         assertThat(cli("tail -n 1 " + topic).rows()).containsExactly("c");
         assertThat(offsetsIn(cluster.page("entries?topic=" + topic))).containsExactly(5, 1, 0);
     }

@@ -136,7 +136,10 @@ final class Commands {
     private static Transition onSegments(
             ClusterMetadata state, MetadataCommand.OfSegments command) {
         if (command instanceof RemoveSegments remove) {
-            return RetentionCommands.remove(state, remove);
+            return RetentionCommands.remove(state, remove, Long.MAX_VALUE);
+        }
+        if (command instanceof MetadataCommand.RemoveWithHoles remove) {
+            return RetentionCommands.remove(state, remove.removal(), remove.holesFrom());
         }
         if (command instanceof SealReplicated seal) {
             return SegmentCommands.seal(state, seal);

@@ -85,6 +85,7 @@ public sealed interface MetadataCommand
                     GiveUpSegment,
                     CompactionCommand,
                     InGeneration,
+                    RemoveWithHoles,
                     RemoveSegments {}
 
     /**
@@ -550,6 +551,28 @@ public sealed interface MetadataCommand
         @Override
         public int featureLevel() {
             return FeatureLevel.RETENTION;
+        }
+    }
+
+    /**
+     * Removes segments in which a reader has only holes left, and sets the topic's {@link
+     * TopicMetadata#removedHoles}.
+     *
+     * @param holesFrom the topic offset from which the removed segments have no entries
+     */
+    record RemoveWithHoles(RemoveSegments removal, long holesFrom) implements OfSegments {
+        public RemoveWithHoles {
+            Objects.requireNonNull(removal, "removal");
+        }
+
+        @Override
+        public Optional<String> about() {
+            return removal.about();
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.SAFEGUARDS;
         }
     }
 

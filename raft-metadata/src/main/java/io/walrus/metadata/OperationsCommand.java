@@ -108,6 +108,9 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
 
         @Override
         public int featureLevel() {
+            if (partition.removedHoles() > 0) {
+                return FeatureLevel.SAFEGUARDS;
+            }
             return partition.compaction().isEmpty()
                             && partition.transactions().isEmpty()
                             && partition.segments().stream()

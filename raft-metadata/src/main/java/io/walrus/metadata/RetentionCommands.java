@@ -31,7 +31,7 @@ final class RetentionCommands {
      * Whoever proposes has looked at sizes, times and readers; what has changed here since then, a
      * rule or a cursor that was moved back, makes the conclusion void.
      */
-    static Transition remove(ClusterMetadata state, RemoveSegments command) {
+    static Transition remove(ClusterMetadata state, RemoveSegments command, long holesFrom) {
         TopicMetadata topic = TopicCommands.topicWithId(state, command.topic(), command.topicId());
         if (topic == null) {
             return TopicCommands.gone(state, command.topic());
@@ -72,6 +72,7 @@ final class RetentionCommands {
                         .filter(cursor -> rule.unread() && !isTrimmed)
                         .filter(cursor -> topic.kind() != TopicKind.CURSORS)
                         .filter(cursor -> !topic.isBehind(cursor.getValue(), before))
+                        .filter(cursor -> offsetOf(topic, cursor.getValue()) < holesFrom)
                         .findFirst();
         return reader.isPresent()
                 ? Commands.refused(
@@ -81,6 +82,16 @@ final class RetentionCommands {
                         reader.get())
                 : Commands.changed(
                         state.withTopic(
-                                SegmentCommands.countedAsEmpty(topic, before).beginningAt(before)));
+                                SegmentCommands.countedAsEmpty(topic, before)
+                                        .beginningAt(before, holesFrom)));
+    }
+
+    /** A cursor before the oldest entry continues there. */
+    private static long offsetOf(TopicMetadata topic, CursorPosition cursor) {
+        long offset =
+                topic.partFrom(cursor.segment())
+                        .map(part -> part.baseOffset().orElse(0) + part.offsetOf(cursor))
+                        .orElse(0L);
+        return Math.max(topic.startOffset(), offset);
     }
 }

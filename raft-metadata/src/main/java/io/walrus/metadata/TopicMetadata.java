@@ -32,6 +32,8 @@ import java.util.function.Consumer;
  * @param producers the latest producer checkpoint, if any
  * @param compaction how far compaction has come; empty before its first pass
  * @param transactions the transactions that cross segments; empty before the first transaction
+ * @param removedHoles how many offsets directly before the first segment are known to have been
+ *     holes, so that a reader there has missed nothing
  */
 public record TopicMetadata(
         String name,
@@ -48,7 +50,8 @@ public record TopicMetadata(
         Optional<TrimPoint> trim,
         Optional<ProducerCheckpoint> producers,
         Optional<CompactionState> compaction,
-        Optional<TransactionCheckpoint> transactions) {
+        Optional<TransactionCheckpoint> transactions,
+        long removedHoles) {
 
     /** The maximum number of removed segments whose entry counts are remembered. */
     static final int REMOVED_MAX = 100;
@@ -72,6 +75,42 @@ public record TopicMetadata(
         if (segments.isEmpty()) {
             throw new IllegalArgumentException("a topic must have at least one segment: " + name);
         }
+    }
+
+    /** Creates a topic that remembers no removed holes. */
+    public TopicMetadata(
+            String name,
+            long id,
+            List<SegmentMetadata> segments,
+            CursorPosition cursor,
+            SortedMap<String, CursorPosition> namedCursors,
+            ReadRule reads,
+            int replicas,
+            Optional<RetentionRule> retention,
+            List<Long> removedCounts,
+            int partitions,
+            SortedMap<String, String> settings,
+            Optional<TrimPoint> trim,
+            Optional<ProducerCheckpoint> producers,
+            Optional<CompactionState> compaction,
+            Optional<TransactionCheckpoint> transactions) {
+        this(
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers,
+                compaction,
+                transactions,
+                0);
     }
 
     /** Creates a topic that was never compacted, and has had no transactions. */
@@ -230,9 +269,16 @@ public record TopicMetadata(
         return new TrimPoint(base + offset, segment.placeOf(offset));
     }
 
-    /** Without the segments before that one, which are sealed. */
-    TopicMetadata beginningAt(int number) {
+    /**
+     * Without the segments before that one, which are sealed.
+     *
+     * @param holesFrom the topic offset from which they have only holes
+     */
+    TopicMetadata beginningAt(int number, long holesFrom) {
         int removed = indexUpTo(number);
+        long base = segments.get(removed).baseOffset().orElse(0);
+        long from = Math.min(holesFrom, base);
+        long holes = base - (from > firstBase() ? from : firstBase() - removedHoles);
         List<Long> counts = new ArrayList<>(removedCounts);
         for (int one = Math.max(firstSegment().number(), number - REMOVED_MAX);
                 one < number;
@@ -243,6 +289,7 @@ public record TopicMetadata(
         return edited(
                 draft -> {
                     draft.segments = segments.subList(removed, segments.size());
+                    draft.removedHoles = holes;
                     draft.removedCounts =
                             counts.subList(Math.max(0, counts.size() - REMOVED_MAX), counts.size());
                 });
@@ -297,10 +344,21 @@ public record TopicMetadata(
     /** Returns the topic offset of the entry at {@link #beginning()}. */
     public long startOffset() {
         if (!isTrimRetained()) {
-            return firstSegment().baseOffset().orElse(0);
+            return firstBase();
         }
         TrimPoint point = trim.orElseThrow();
         return point.offset() - point.place().offset() + beginning().offset();
+    }
+
+    /** Moves a reader's topic offset past the {@link #removedHoles}, if it is among them. */
+    public long afterRemovedHoles(long topicOffset) {
+        return topicOffset < firstBase() - removedHoles
+                ? topicOffset
+                : Math.max(topicOffset, firstBase());
+    }
+
+    private long firstBase() {
+        return firstSegment().baseOffset().orElse(0);
     }
 
     private boolean isTrimRetained() {
@@ -315,7 +373,8 @@ public record TopicMetadata(
     /**
      * Returns the number of removed or trimmed entries that a reader at the given position has
      * missed. The result is a lower bound if the position is more than {@value #REMOVED_MAX}
-     * segments before the first retained one. Holes among them count as entries.
+     * segments before the first retained one. Holes count as entries, except for the {@link
+     * #removedHoles}.
      */
     public long missedFrom(CursorPosition place) {
         int first = firstSegment().number() - removedCounts.size();
@@ -324,6 +383,7 @@ public record TopicMetadata(
             long read = first + at == place.segment() ? place.offset() : 0;
             missed += Math.max(0, removedCounts.get(at) - read);
         }
+        missed = Math.max(0, missed - removedHoles);
         CursorPosition start = beginning();
         for (SegmentPart part : partsBetween(place.segment(), start.segment() + 1)) {
             long end = part.number() == start.segment() ? start.offset() : part.count().orElse(0);
@@ -546,6 +606,7 @@ public record TopicMetadata(
         Optional<ProducerCheckpoint> producers = TopicMetadata.this.producers;
         Optional<CompactionState> compaction = TopicMetadata.this.compaction;
         Optional<TransactionCheckpoint> transactions = TopicMetadata.this.transactions;
+        long removedHoles = TopicMetadata.this.removedHoles;
 
         TopicMetadata build() {
             return new TopicMetadata(
@@ -563,7 +624,8 @@ public record TopicMetadata(
                     trim,
                     producers,
                     compaction,
-                    transactions);
+                    transactions,
+                    removedHoles);
         }
     }
 }

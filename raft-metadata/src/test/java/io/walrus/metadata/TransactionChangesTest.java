@@ -9,12 +9,14 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class TransactionChangesTest {
 
     private static final String TOPIC = "orders";
+    private static final RetentionRule UNREAD = new RetentionRule(0, 0, 0, true);
 
     private ClusterMetadata state = ClusterMetadata.EMPTY;
 
@@ -71,6 +73,40 @@ final class TransactionChangesTest {
     void commandsAndStateKeepTheirFormat() throws IOException {
         GoldenCommands.assertMatch(
                 "transactions-level-9.jsonl", state, List.of(carry(1, 2, 9, 12), end(9, false)));
+    }
+
+    @Test
+    void readerBeforeRemovedHolesHasMissedNothing() {
+        var reader = new CursorPosition(1, 8);
+        applied(new MetadataCommand.SetRetention(TOPIC, topic().id(), Optional.of(UNREAD)));
+        applied(new MetadataCommand.CommitCursor(TOPIC, topic().id(), "c", reader));
+        assertThat(state.apply(removeWithHoles(2, 9)).outcome().isApplied()).isFalse();
+
+        applied(removeWithHoles(2, 8));
+        applied(removeWithHoles(3, 10));
+
+        assertThat(topic().missedFrom(reader)).isZero();
+        assertThat(topic().missedFrom(new CursorPosition(1, 7))).isOne();
+        assertThat(Stream.of(7, 8, 21).map(topic()::afterRemovedHoles))
+                .containsExactly(7L, 20L, 21L);
+
+        applied(
+                new MetadataCommand.CommitCursor(
+                        TOPIC, topic().id(), "c", new CursorPosition(4, 0)));
+        applied(new MetadataCommand.RemoveSegments(TOPIC, topic().id(), 4, UNREAD));
+        assertThat(topic().removedHoles()).isZero();
+    }
+
+    @Test
+    void removedHolesKeepTheirFormat() throws IOException {
+        applied(new MetadataCommand.SetRetention(TOPIC, topic().id(), Optional.of(UNREAD)));
+        GoldenCommands.assertMatch(
+                "removed-holes-level-10.jsonl", state, List.of(removeWithHoles(4, 29)));
+    }
+
+    private MetadataCommand removeWithHoles(int before, long holesFrom) {
+        return new MetadataCommand.RemoveWithHoles(
+                new MetadataCommand.RemoveSegments(TOPIC, topic().id(), before, UNREAD), holesFrom);
     }
 
     private MetadataCommand carry(int source, int through, long... unfinished) {

@@ -75,6 +75,9 @@ public record TopicEnd(Place place, JsonObject state) {
                             ? start().offset()
                             : removed.getLong(Integer.toString(segment), count(segment));
             entries += Math.max(0, gone - read);
+            if (segment == first() - 1) {
+                entries = Math.max(0, entries - state.getLong("removed_holes", 0L));
+            }
         }
         return entries;
     }

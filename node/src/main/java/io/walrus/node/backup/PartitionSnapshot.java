@@ -79,6 +79,9 @@ final class PartitionSnapshot {
                         .put("cursor", write(cursor))
                         .put("named_cursors", named)
                         .put("segments", segments);
+        if (topic.removedHoles() > 0) {
+            json.put("removed_holes", topic.removedHoles());
+        }
         topic.trim()
                 .ifPresent(
                         trim ->
@@ -200,7 +203,8 @@ final class PartitionSnapshot {
                 Optional.ofNullable(json.getJsonObject("compaction"))
                         .map(passes -> compactionIn(passes, nowMillis)),
                 Optional.ofNullable(json.getJsonObject("transactions"))
-                        .map(known -> checkpointIn(known, segments)));
+                        .map(known -> checkpointIn(known, segments)),
+                json.getLong("removed_holes", 0L));
     }
 
     /** A producer numbers its records from 0 in a renamed copy, and they are not duplicates. */

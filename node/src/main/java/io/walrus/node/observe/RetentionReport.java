@@ -15,6 +15,9 @@ final class RetentionReport {
         state.put("retention_of", view.limitsApplyTo(topic) ? "cluster" : "topic");
         int first = topic.firstSegment().number();
         state.put("first_segment", first);
+        if (topic.removedHoles() > 0) {
+            state.put("removed_holes", topic.removedHoles());
+        }
         ObjectNode removed = state.putObject("removed_segments");
         for (int number = first - topic.removedCounts().size(); number < first; number++) {
             removed.put(Integer.toString(number), topic.removedCount(number).orElseThrow());

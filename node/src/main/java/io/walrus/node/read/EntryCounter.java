@@ -28,12 +28,15 @@ public final class EntryCounter {
     private static final int READ_ENTRIES_MAX = 10_000;
     private static final int READ_BYTES_MAX = 4 << 20;
 
+    /** A backlog that seems this many times as large as a limit is not worth reading. */
+    private static final int FAR_FACTOR = 3;
+
     /** Long counts take turns after this many bytes, so that they do not delay short ones. */
     private static final int STEP_BYTES = 256 << 10;
 
     private static final int STEPS_IN_FLIGHT_MAX = 4;
     private static final int RUNNING_MAX = 10_000;
-    private static final int REMEMBERED_MAX = 4_096;
+    private static final int REMEMBERED_MAX = 16_384;
     private static final long WAIT_MILLIS = 1_000;
 
     /**
@@ -106,6 +109,7 @@ public final class EntryCounter {
         private final TopicMetadata topic;
         private final ReadableEntries range;
         private final Key key;
+        private final int readEntriesMax;
         private volatile Progress progress;
         private Isolation isolation = Isolation.COMMITTED;
         private long segmentBase;
@@ -115,6 +119,9 @@ public final class EntryCounter {
             this.topic = topic;
             this.range = range;
             this.key = Key.of(topic, from);
+            // A far backlog may still consist of holes, which a read of one entry passes.
+            this.readEntriesMax =
+                    range.lagAt(from) > FAR_FACTOR * READ_ENTRIES_MAX ? 1 : READ_ENTRIES_MAX;
             this.progress = recall(key, range.end());
         }
 
@@ -144,7 +151,7 @@ public final class EntryCounter {
             passKnownSegments();
             if (progress.next() >= range.end()) {
                 finish(isolation == Isolation.COMMITTED);
-            } else if (entriesMax() <= 0 || progress.readBytes() >= READ_BYTES_MAX) {
+            } else if (isExhausted()) {
                 finish(false);
             }
             if (result.isDone()) {
@@ -153,6 +160,13 @@ public final class EntryCounter {
             stepBytes = 0;
             CursorPosition place = TopicOffsets.placeOf(topic, progress.next()).orElseThrow();
             return reads.read(topic, place, this).thenAccept(this::afterRead);
+        }
+
+        private boolean isExhausted() {
+            long entryBytes = progress.readBytes() / Math.max(1, progress.readEntries());
+            return entriesMax() <= 0
+                    || progress.readBytes() >= READ_BYTES_MAX
+                    || entryBytes * range.lagAt(progress.next()) > FAR_FACTOR * READ_BYTES_MAX;
         }
 
         /** Counts the next segments without reading them, as long as the metadata suffices. */
@@ -223,12 +237,12 @@ public final class EntryCounter {
 
         @Override
         public int entriesMax() {
-            return (int) (READ_ENTRIES_MAX - progress.readEntries());
+            return (int) (readEntriesMax - progress.readEntries());
         }
 
         @Override
         public int bytesWanted() {
-            return STEP_BYTES;
+            return entriesMax() == 1 ? 1 : STEP_BYTES;
         }
 
         @Override

@@ -146,8 +146,13 @@ public final class TopicOffsets {
     }
 
     private static OptionalLong baseOfRemoved(TopicMetadata topic, int number) {
-        return topic.removedCount(number).isEmpty()
-                ? OptionalLong.empty()
-                : OptionalLong.of(startOf(topic) - topic.missedFrom(new CursorPosition(number, 0)));
+        if (topic.removedCount(number).isEmpty()) {
+            return OptionalLong.empty();
+        }
+        long base = topic.firstSegment().baseOffset().orElse(0);
+        for (int later = number; topic.isRemoved(later); later++) {
+            base -= topic.removedCount(later).orElseThrow();
+        }
+        return OptionalLong.of(base);
     }
 }

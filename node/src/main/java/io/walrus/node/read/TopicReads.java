@@ -12,6 +12,7 @@ import io.walrus.node.storage.ReadResult;
 import io.walrus.node.storage.ReadResult.Stop;
 import io.walrus.node.storage.RecordSink;
 import io.walrus.node.storage.StoredSegment;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +25,20 @@ import java.util.concurrent.CompletionStage;
  * nothing blocks.
  */
 public final class TopicReads {
+
+    /** Takes nothing, so that a read stops at its first entry. */
+    private static final RecordSink NOTHING =
+            new RecordSink() {
+                @Override
+                public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
+                    return false;
+                }
+
+                @Override
+                public int bytesWanted() {
+                    return 1;
+                }
+            };
 
     private final SegmentReader segments;
 
@@ -43,6 +58,26 @@ public final class TopicReads {
             TopicMetadata topic, CursorPosition place, RecordSink sink) {
         return segments.confirm(topic, place, false)
                 .thenCompose(confirmed -> readFrom(topic, startOfRead(topic, place), sink));
+    }
+
+    /**
+     * Moves a place past the holes that follow it, up to an entry, an open transaction or the end.
+     * Returns the place itself if they cannot be read, or lead to lost entries.
+     */
+    public CompletionStage<CursorPosition> skipHoles(TopicMetadata topic, CursorPosition place) {
+        if (!mayHaveHoles(topic)) {
+            return CompletableFuture.completedStage(place);
+        }
+        return read(topic, place, NOTHING)
+                .handle(
+                        (result, failure) -> {
+                            boolean hasOnlyHoles =
+                                    failure == null
+                                            && result.stop() != Stop.LOST
+                                            && topic.missedBetween(place, result.next())
+                                                    == topic.missedFrom(place);
+                            return hasOnlyHoles ? result.next() : place;
+                        });
     }
 
     /** Like {@link #read}, but returns copies of the entries. */
@@ -186,7 +221,7 @@ public final class TopicReads {
     }
 
     /** Whether a partition has had a transaction or was compacted. */
-    static boolean mayHaveHoles(TopicMetadata topic) {
+    public static boolean mayHaveHoles(TopicMetadata topic) {
         return topic.transactions().isPresent() || topic.compaction().isPresent();
     }
 

@@ -46,7 +46,7 @@ final class OffsetHandlers {
     }
 
     void locate(TopicMetadata topic, RecordCommand.Locate locate, RoutedRequest request) {
-        long wanted = locate.topicOffset();
+        long wanted = topic.afterRemovedHoles(locate.topicOffset());
         long start = TopicOffsets.startOf(topic);
         if (wanted < start) {
             request.answer()

@@ -74,6 +74,7 @@ final class TopicParser {
         Optional<ProducerCheckpoint> producers = Optional.empty();
         Optional<CompactionState> compaction = Optional.empty();
         Optional<TransactionCheckpoint> transactions = Optional.empty();
+        long removedHoles = 0;
         expect(JsonToken.START_OBJECT);
         while (nextField()) {
             switch (parser.currentName()) {
@@ -92,6 +93,7 @@ final class TopicParser {
                 case "producers" -> producers = optional(ProducerCheckpoint.class);
                 case "compaction" -> compaction = optional(CompactionState.class);
                 case "transactions" -> transactions = optional(TransactionCheckpoint.class);
+                case "removedHoles" -> removedHoles = parser.getLongValue();
                 default -> throw unknownField();
             }
         }
@@ -110,7 +112,8 @@ final class TopicParser {
                 trim,
                 producers,
                 compaction,
-                transactions);
+                transactions,
+                removedHoles);
     }
 
     @SuppressWarnings("NullableOptional") // Null is a missing field, and empty is a JSON null.

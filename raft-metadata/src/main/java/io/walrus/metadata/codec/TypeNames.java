@@ -82,6 +82,9 @@ final class TypeNames {
         @JsonSubTypes.Type(value = MetadataCommand.ChangeReplica.class, name = "change-replica"),
         @JsonSubTypes.Type(value = MetadataCommand.SetRetention.class, name = "set-retention"),
         @JsonSubTypes.Type(value = MetadataCommand.RemoveSegments.class, name = "remove-segments"),
+        @JsonSubTypes.Type(
+                value = MetadataCommand.RemoveWithHoles.class,
+                name = "remove-with-holes"),
         @JsonSubTypes.Type(value = MetadataCommand.RestoreSegment.class, name = "restore-segment"),
         @JsonSubTypes.Type(value = MetadataCommand.SealWithSize.class, name = "seal-with-size"),
         @JsonSubTypes.Type(
@@ -173,7 +176,8 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ProducerCheckpoint> producers,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CompactionState> compaction,
             @JsonInclude(JsonInclude.Include.NON_ABSENT)
-                    Optional<TransactionCheckpoint> transactions) {}
+                    Optional<TransactionCheckpoint> transactions,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long removedHoles) {}
 
     /** What Jackson leaves out: whatever this says is equal to it. */
     static final class FirstLevel {
