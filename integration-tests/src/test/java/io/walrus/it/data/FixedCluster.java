@@ -138,8 +138,8 @@ final class FixedCluster implements AutoCloseable {
                 .collect(Collectors.joining(","));
     }
 
-    /** Runs a {@code walrus} command against the cluster, and fails unless it succeeds. */
-    void run(String... words) throws IOException {
+    /** Runs a {@code walrus} command against the cluster, and returns its output if it succeeds. */
+    String run(String... words) throws IOException {
         var args = new ArrayList<String>(List.of("--addr", String.join(",", addresses())));
         args.addAll(List.of(words));
         WalrusJar.Result result = LoadedJar.run(WalrusJar.path(), args.toArray(String[]::new));
@@ -148,6 +148,7 @@ final class FixedCluster implements AutoCloseable {
                     "expected exit code 0 from %s, got %d: %s"
                             .formatted(args, result.exitCode(), result.err()));
         }
+        return result.out();
     }
 
     /** Asks one node after the other. */
@@ -155,13 +156,13 @@ final class FixedCluster implements AutoCloseable {
         return wires.get(turnOf % wires.size()).ask(request);
     }
 
-    /** Sends all of them to one node before it waits for the first reply. */
+    /** Spreads the requests over the nodes, and sends them all before it waits for a reply. */
     void askAll(List<String> requests) throws IOException {
-        for (String request : requests) {
-            wires.get(0).send(request);
+        for (int n = 0; n < requests.size(); n++) {
+            wires.get(n % wires.size()).send(requests.get(n));
         }
-        for (int left = requests.size(); left > 0; left--) {
-            wires.get(0).receive();
+        for (int n = 0; n < requests.size(); n++) {
+            wires.get(n % wires.size()).receive();
         }
     }
 

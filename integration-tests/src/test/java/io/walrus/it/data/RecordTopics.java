@@ -253,8 +253,9 @@ final class RecordTopics implements AutoCloseable {
     /** Checks that the producer, the group and every partition continue where they were. */
     void checkWorkContinues() throws IOException {
         ok(appendNumbered(NUMBERED_RECORDS - 1));
-        assertThat(ask(appendNumbered(NUMBERED_RECORDS + 1))).startsWith("ERR OUT_OF_ORDER");
         ok(appendNumbered(NUMBERED_RECORDS));
+        // Only the first append after a restore may leave a gap.
+        assertThat(ask(appendNumbered(NUMBERED_RECORDS + 2))).startsWith("ERR OUT_OF_ORDER");
         assertThat(join(client.offsets("numbered")).end()).isEqualTo(NUMBERED_RECORDS + 1);
 
         assertThat(takeAndAcknowledge()).containsExactly("new");

@@ -11,6 +11,7 @@ import io.walrus.it.data.AcknowledgedEntries.Group;
 import io.walrus.it.data.AcknowledgedEntries.Numbered;
 import io.walrus.it.data.AcknowledgedEntries.Topic;
 import io.walrus.it.data.AcknowledgedEntries.Trimmed;
+import io.walrus.it.released.Release;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
@@ -41,13 +42,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReleasedNodesTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String BACKUP = "0abdb27/backup";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path dir;
 
     private FixedCluster members;
     private int asked;
+    private String commit;
 
     @ParameterizedTest
     @ValueSource(
@@ -55,7 +56,8 @@ class ReleasedNodesTest {
                 "b1f7dec/one-node",
                 "b1f7dec/three-nodes",
                 "ee2936d/three-nodes-killed",
-                "0abdb27/three-nodes-killed"
+                "0abdb27/three-nodes-killed",
+                "b16573b/three-nodes-killed"
             })
     void directoriesOfKilledNodesOpen(String name) throws Exception {
         findEverythingAndContinue(name);
@@ -66,18 +68,21 @@ class ReleasedNodesTest {
         findEverythingAndContinue("ee2936d/three-nodes-stopped");
     }
 
-    @Test
-    void backupIsRestored() throws Exception {
-        AcknowledgedEntries promised = promisedBy("0abdb27/three-nodes-killed");
-        unpack(BACKUP);
+    @ParameterizedTest
+    @ValueSource(strings = {"0abdb27", "b16573b"})
+    void backupIsRestored(String release) throws Exception {
+        commit = release;
+        AcknowledgedEntries promised = promisedBy(commit + "/three-nodes-killed");
+        unpack(commit + "/backup");
         try (FixedCluster started = FixedCluster.embed(dir, 1, RecordTopics::nodeFlags)) {
             members = started;
             members.run("restore", dir.resolve("backup").toString());
-            findEverything(promised);
+            findEverything(promised, TransactionalTopics.CURSOR_AT_BACKUP);
         }
     }
 
     private void findEverythingAndContinue(String name) throws Exception {
+        commit = name.substring(0, name.indexOf('/'));
         AcknowledgedEntries promised = promisedBy(name);
         unpack(name);
         boolean hasRecords = !promised.recordTopics().isEmpty();
@@ -85,7 +90,7 @@ class ReleasedNodesTest {
         Map<String, Map<String, String>> entries = entriesOf(promised);
         try (FixedCluster started = FixedCluster.embed(dir, promised.members(), flags)) {
             members = started;
-            findEverything(promised);
+            findEverything(promised, TransactionalTopics.CURSOR_AT_KILL);
             checkEntries(entries);
             for (String topic : entries.keySet()) {
                 for (int n = 0; n < members.count(); n++) {
@@ -122,7 +127,8 @@ class ReleasedNodesTest {
         }
     }
 
-    private void findEverything(AcknowledgedEntries promised) throws Exception {
+    private void findEverything(AcknowledgedEntries promised, int delegatedOffset)
+            throws Exception {
         checkTopics(promised);
         checkEntries(entriesOf(promised));
         for (Map.Entry<String, Topic> topic : promised.topics().entrySet()) {
@@ -145,11 +151,18 @@ class ReleasedNodesTest {
                 records.checkWorkContinues();
             }
         }
+        if (hasTransactions()) {
+            new TransactionalTopics(members).check(delegatedOffset);
+        }
+    }
+
+    private boolean hasTransactions() {
+        return commit.equals(Release.V0_3_0.commit());
     }
 
     /** The directory that the release backed this cluster up to takes the next backup. */
     private void checkBackupContinues() throws IOException {
-        unpack(BACKUP);
+        unpack(commit + "/backup");
         String backup = dir.resolve("backup").toString();
         members.run("backup", backup);
         members.run("backup", backup, "--verify");
@@ -187,6 +200,9 @@ class ReleasedNodesTest {
         promised.trimmed().forEach(trimmed -> expected.add(trimmed.topic()));
         if (!promised.recordTopics().isEmpty()) {
             expected.addAll(RecordTopics.NAMES);
+        }
+        if (hasTransactions()) {
+            expected.addAll(TransactionalTopics.NAMES);
         }
         assertThat(JSON.readValue(ask("TOPICS"), String[].class))
                 .containsExactlyInAnyOrderElementsOf(expected);

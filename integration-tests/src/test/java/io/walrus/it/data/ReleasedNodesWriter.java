@@ -9,6 +9,8 @@ import io.walrus.it.data.AcknowledgedEntries.Group;
 import io.walrus.it.data.AcknowledgedEntries.Numbered;
 import io.walrus.it.data.AcknowledgedEntries.Topic;
 import io.walrus.it.data.AcknowledgedEntries.Trimmed;
+import io.walrus.metadata.codec.MetadataCodec;
+import io.walrus.node.directory.ClusterRecovery;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -18,7 +20,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -34,9 +35,8 @@ import java.util.zip.ZipOutputStream;
  * java -Dwalrus.root=DIR -cp DIR/node/target/walrus.jar:TEST_CLASS_PATH \
  *     io.walrus.it.data.ReleasedNodesWriter integration-tests/src/test/resources/data/COMMIT</pre>
  *
- * <p>It also writes {@code state.json}, the content of a metadata snapshot of such a cluster; move
- * it to the resources of {@code MetadataCodecTest}. A whole directory with a snapshot would contain
- * a Raft log of 3.5 MB for each node.
+ * <p>It also writes {@code state.json}, the last metadata of that cluster; compress it, and move it
+ * to the resources of {@code MetadataCodecTest}.
  */
 final class ReleasedNodesWriter {
 
@@ -77,18 +77,23 @@ final class ReleasedNodesWriter {
                             writer.replicas,
                             records.describe())
                     .write(to.resolve("three-nodes-killed.json"));
-            members.run("backup", backup.resolve("backup").toString());
+            String snapshots = backup.resolve("backup").toString();
+            members.run("backup", snapshots);
+            var transactional = new TransactionalTopics(members);
+            transactional.write();
+            writer.moveCursorsUntilThereAreSnapshots();
+            transactional.moveCursorTo(TransactionalTopics.CURSOR_AT_BACKUP);
+            members.run("backup", snapshots);
+            transactional.moveCursorTo(TransactionalTopics.CURSOR_AT_KILL);
             members.kill();
         }
         pack(dir, to.resolve("three-nodes-killed.zip"));
         pack(backup, to.resolve("backup.zip"));
 
-        try (FixedCluster members = FixedCluster.start(dir, NODES, RecordTopics::nodeFlags)) {
-            Path snapshot =
-                    new ReleasedNodesWriter(dir, members).moveCursorsUntilThereIsASnapshot();
-            // The first line is the header with the checksum.
-            Files.writeString(
-                    to.resolve("state.json"), Files.readString(snapshot).split("\n", 2)[1]);
+        try (ClusterRecovery killed = ClusterRecovery.open(dir.resolve("node1"))) {
+            Files.write(
+                    to.resolve("state.json"),
+                    new MetadataCodec().encodeState(killed.stored().state()));
         }
     }
 
@@ -249,7 +254,7 @@ final class ReleasedNodesWriter {
             throws IOException {
         Map<String, Object> state =
                 JSON.readValue(ask("GROUP " + topic + " " + name), new TypeReference<>() {});
-        state.keySet().removeAll(List.of("taken", "overdue", "oldest_millis"));
+        state.keySet().removeAll(List.of("taken", "overdue", "oldest_millis", "last_take_millis"));
         groups.add(new Group(topic, name, state, held, waiting, dead));
     }
 
@@ -283,28 +288,27 @@ final class ReleasedNodesWriter {
     }
 
     /** A member takes a snapshot of the metadata after 10,000 changes. */
-    private Path moveCursorsUntilThereIsASnapshot() throws IOException {
-        for (int round = 0; snapshot().isEmpty(); round++) {
+    private void moveCursorsUntilThereAreSnapshots() throws IOException {
+        expect("OK", "REGISTER moves");
+        placeOf("APPEND moves entry");
+        for (int round = 0; !IntStream.rangeClosed(1, NODES).allMatch(this::hasSnapshot); round++) {
             if (round > 1_500) {
                 throw new IOException("expected a snapshot of the metadata below " + dir);
             }
             var moves = new ArrayList<String>();
             for (int cursor = 0; cursor < 20; cursor++) {
                 moves.add(
-                        "SEEK jobs cursor%d 1 %d 1 %d"
+                        "SEEK moves cursor%d 1 %d 1 %d"
                                 .formatted(cursor, round % 2, (round + 1) % 2));
             }
             members.askAll(moves);
         }
-        return snapshot().orElseThrow();
+        expect("OK", "DELETE moves");
     }
 
-    private Optional<Path> snapshot() throws IOException {
-        try (Stream<Path> found = Files.list(dir.resolve("node1/metadata/snapshots"))) {
-            return found.filter(file -> file.getFileName().toString().startsWith("snapshot_"))
-                    .findAny()
-                    .map(snapshot -> snapshot.resolve("state"));
-        }
+    private boolean hasSnapshot(int node) {
+        return Stream.of(dir.resolve("node" + node + "/metadata/snapshots").toFile().list())
+                .anyMatch(name -> name.startsWith("snapshot_"));
     }
 
     /** Of several segments, the last of which is open. */

@@ -12,27 +12,59 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An upgrade of the Kafka library must not drop a request version that a release offered. */
+/** Kafka clients keep the request versions and the SCRAM users of each release. */
 @Tag("slow")
 class ReleasedKafkaTest {
     private static final int TIMEOUT_MILLIS = 30_000;
 
     @Test
-    void everyReleasedVersionOfEveryRequestIsOffered(@TempDir Path dir) throws IOException {
+    void releasedVersionsAreOfferedAndReleasedUsersLogIn(@TempDir Path dir) throws Exception {
+        var lines = new ArrayList<>(Release.V0_2_0.lines("kafka.txt"));
+        lines.addAll(Release.V0_3_0.lines("kafka.txt"));
         var released = new ArrayList<String>();
-        for (String line : Release.V0_2_0.lines("kafka.txt")) {
+        for (String line : lines) {
             String[] cells = line.split(" +");
             released.addAll(
                     versions(cells[0], Integer.parseInt(cells[1]), Integer.parseInt(cells[2])));
         }
 
-        try (JarNode node = JarNode.start(dir, Map.of(), List.of("--kafka-port", "0"))) {
-            assertThat(offeredAt(node.process().kafkaPort())).containsAll(released);
+        List<String> flags =
+                List.of(
+                        "--kafka-port",
+                        "0",
+                        "--tokens",
+                        Release.V0_3_0.file("tokens.json").toString());
+        try (JarNode node = JarNode.start(dir, Map.of("WALRUS_CLUSTER_SECRET", "secret"), flags)) {
+            int port = node.process().kafkaPort();
+            assertThat(offeredAt(port)).containsAll(released);
+            logIn(port, "SCRAM-SHA-256");
+            logIn(port, "SCRAM-SHA-512");
+        }
+    }
+
+    private static void logIn(int port, String mechanism) throws Exception {
+        String login =
+                ScramLoginModule.class.getName()
+                        + " required username=shop password=\"password-of-shop\";";
+        try (Admin admin =
+                Admin.create(
+                        Map.of(
+                                "bootstrap.servers",
+                                "127.0.0.1:" + port,
+                                "security.protocol",
+                                "SASL_PLAINTEXT",
+                                "sasl.mechanism",
+                                mechanism,
+                                "sasl.jaas.config",
+                                login))) {
+            assertThat(admin.describeCluster().nodes().get()).hasSize(1);
         }
     }
 

@@ -27,6 +27,7 @@ import io.walrus.it.process.LoadedJar;
 import io.walrus.it.process.NodesUnderTest;
 import io.walrus.it.process.WalrusJar;
 import io.walrus.it.released.Release;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.protocol.TransactionalProducer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +58,8 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>From {@code ee2936d} on, every segment has three replicas, and workers share the entries of
  * both topics, one of them in order by key. From 0.2.0 on, the cluster is at the release's highest
  * feature level, serves Kafka clients throughout, and is backed up by the other version's command.
- * Transactions are refused until the level is raised.
+ * With 0.2.0, transactions are refused until the level is raised. With 0.3.0, one stays open across
+ * each restart, and a topic is compacted in each mix of versions.
  *
  * <p>Nothing acknowledged is lost or stored twice, and order holds. While all nodes run, of
  * whatever version, every call succeeds; while one is away, calls fail in no other way than they
@@ -106,6 +108,38 @@ class RollingUpgradeTest {
 
     /** Each waits until one kind of client has made progress. */
     private final List<Runnable> awaitClients = new ArrayList<>();
+
+    @Test
+    void fourthReleaseIsUpgradedAndRolledBackWithOpenTransactions() throws Exception {
+        Path released = jarOf(Release.V0_3_0);
+
+        try (var nodes = FaultyCluster.startWithKafka(3, dir, SMALL_SEGMENTS, released);
+                var transactions = new TransactionsAfterUpgrade(nodes)) {
+            cluster = nodes;
+            run(released, "topic", "create", "prices", "--compact", "--min-dirty-ratio", "0");
+            transactions.commitAndBeginNext();
+            awaitClients.add(
+                    () ->
+                            awaitValues(
+                                    released,
+                                    TransactionsAfterUpgrade.TOPIC,
+                                    transactions.commitAndBeginNext()));
+            var price = new AtomicInteger();
+            awaitClients.add(() -> replacePrice(released, "price " + price.incrementAndGet()));
+
+            upgradeAndRollBack(Release.V0_3_0, released);
+
+            upgrade(1);
+            upgrade(2);
+            assertThat(cluster.ask(1, "UPGRADE 10")).startsWith("ERR UNSUPPORTED");
+            upgrade(3);
+            raiseTheLevelFrom(9);
+            awaitValues(
+                    released, TransactionsAfterUpgrade.TOPIC, transactions.commitAndBeginNext());
+            run(released, "backup", dir.resolve("backup").toString());
+            cluster.passed();
+        }
+    }
 
     @Test
     void thirdReleaseIsUpgradedAndRolledBackUnderLoad() throws Exception {
@@ -251,17 +285,24 @@ class RollingUpgradeTest {
         upgrade(3);
         transactions.checkNativeRefusal(3, needsUpgrade);
         transactions.checkKafkaRefusal("walrus cluster upgrade");
-        assertThat(new JsonObject(cluster.ask(1, "METRICS")).getInteger("feature_level"))
-                .isEqualTo(8);
+        raiseTheLevelFrom(8);
+    }
 
+    private void raiseTheLevelFrom(int released) throws IOException {
+        assertThat(featureLevel(1)).isEqualTo(released);
         run(WalrusJar.path(), "cluster", "upgrade", "--yes");
+        await().atMost(WAIT).until(() -> featureLevel(3) == FeatureLevel.NEWEST);
+    }
 
-        await().atMost(WAIT)
-                .until(
-                        () ->
-                                new JsonObject(cluster.ask(3, "METRICS"))
-                                                .getInteger("feature_level")
-                                        == 9);
+    private int featureLevel(int node) throws IOException {
+        return new JsonObject(cluster.ask(node, "METRICS")).getInteger("feature_level");
+    }
+
+    /** Waits until compaction has removed the previous price. */
+    private void replacePrice(Path jar, String price) {
+        run(jar, "put", "prices", "--record-key", "apples", price);
+        awaitOk("ROLL prices");
+        awaitValues(jar, "prices", List.of(price));
     }
 
     /** The released tools see only committed entries, and stop making backups. */
@@ -516,7 +557,7 @@ class RollingUpgradeTest {
         if (release != Release.B1F7DEC) {
             workOnTheCommandLine(jar, group);
         }
-        if (release == Release.V0_2_0) {
+        if (release.compareTo(Release.V0_2_0) >= 0) {
             run(jar, "backup", dir.resolve("backup").toString());
         }
     }

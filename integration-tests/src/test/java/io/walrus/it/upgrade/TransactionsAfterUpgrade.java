@@ -19,12 +19,14 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Uses native and Kafka transactions in a cluster that a released version has created. */
 final class TransactionsAfterUpgrade implements AutoCloseable {
@@ -36,6 +38,8 @@ final class TransactionsAfterUpgrade implements AutoCloseable {
     private final Vertx vertx = Vertx.vertx();
     private final FaultyCluster cluster;
     private final WalrusClient client;
+    private final List<String> committed = new ArrayList<>();
+    private @Nullable TransactionalProducer open;
 
     TransactionsAfterUpgrade(FaultyCluster cluster) {
         this.cluster = cluster;
@@ -80,6 +84,20 @@ final class TransactionsAfterUpgrade implements AutoCloseable {
             producer.commitTransaction();
         }
         return List.of("from TXAPPEND", "from Kafka");
+    }
+
+    /**
+     * Commits the transaction that the last call left open, runs several others, and leaves the
+     * next one open. Returns all values that these calls have committed.
+     */
+    List<String> commitAndBeginNext() {
+        if (open != null) {
+            end(open, true);
+            committed.add("left open");
+        }
+        committed.addAll(abortAndCommit());
+        open = begin("left open");
+        return List.copyOf(committed);
     }
 
     /** Opens a native transaction with one record. */

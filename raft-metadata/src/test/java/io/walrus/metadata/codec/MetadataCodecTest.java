@@ -26,6 +26,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class MetadataCodecTest {
     private final MetadataCodec codec = new MetadataCodec();
@@ -199,14 +201,17 @@ final class MetadataCodecTest {
         }
     }
 
-    @Test
-    void snapshotWithPartitionsZonesAndKafkaAddressesIsWrittenAsReleased() throws IOException {
+    @ParameterizedTest
+    @CsvSource({"0.2.0, 8", "0.3.0, 9"})
+    void snapshotThatUsesAllFeaturesOfAReleaseIsWrittenAsReleased(String release, int level)
+            throws IOException {
         try (InputStream released =
                 new GZIPInputStream(
-                        getClass().getResourceAsStream("/format-1/state-0.2.0.json.gz"))) {
+                        getClass()
+                                .getResourceAsStream("/format-1/state-" + release + ".json.gz"))) {
             byte[] before = released.readAllBytes();
             ClusterMetadata state = codec.decodeState(before);
-            assertThat(state.featureLevel()).isEqualTo(8);
+            assertThat(state.featureLevel()).isEqualTo(level);
             assertThat(codec.encodeState(state)).isEqualTo(before);
         }
     }
