@@ -34,6 +34,7 @@ import io.walrus.cli.topic.StatCommand;
 import io.walrus.cli.topic.StateCommand;
 import io.walrus.cli.topic.TopicCommand;
 import io.walrus.cli.transaction.TransactionsCommand;
+import io.walrus.cli.transfer.SetAsideCommand;
 import io.walrus.text.PathText;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
@@ -198,12 +199,16 @@ public final class WalrusCommandLine {
         return Arrays.stream(ConnectionSetting.values()).map(ConnectionSetting::variable).toList();
     }
 
-    /** Adds the {@code drain}, {@code leave} and {@code remove} subcommands to the node command. */
+    /**
+     * Adds the {@code drain}, {@code leave}, {@code remove} and {@code set-aside} subcommands to
+     * the node command.
+     */
     public static CommandLine withMemberCommands(Object nodeCommand) {
         return new CommandLine(nodeCommand)
                 .addSubcommand(new NodeDrainCommand())
                 .addSubcommand(new NodeLeaveCommand())
-                .addSubcommand(new NodeRemoveCommand());
+                .addSubcommand(new NodeRemoveCommand())
+                .addSubcommand(new SetAsideCommand());
     }
 
     /**

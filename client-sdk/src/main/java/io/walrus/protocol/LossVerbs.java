@@ -28,5 +28,48 @@ final class LossVerbs {
                     in -> new LossCommand.GiveUp(in.topicOrAll(), in.integer()),
                     (giveUp, out) -> out.word(giveUp.topics()).number(giveUp.segmentsMax()));
 
+    static final VerbRow<LossCommand.ListSetAside> ASIDE =
+            new VerbRow<>(
+                    LossCommand.ListSetAside.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.JSON,
+                    "ASIDE <topics> <skipped>",
+                    in -> new LossCommand.ListSetAside(in.topicOrAll(), in.integer()),
+                    (list, out) -> out.word(list.topics()).number(list.skipped()));
+
+    /** A connection runs one at a time, which limits the memory of the replies. */
+    static final VerbRow<LossCommand.ReadSetAside> ASIDEGET =
+            new VerbRow<>(
+                    LossCommand.ReadSetAside.class,
+                    Effect.NONE,
+                    Group.CHANGE,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.BATCH,
+                    "ASIDEGET <topic> <segment> <generation> <offset>",
+                    in ->
+                            new LossCommand.ReadSetAside(
+                                    in.name(), in.integer(), in.number(), in.number()),
+                    (read, out) ->
+                            out.word(read.topics())
+                                    .number(read.segment())
+                                    .number(read.generation())
+                                    .number(read.offset()));
+
+    static final VerbRow<LossCommand.DeleteSetAside> ASIDEDEL =
+            new VerbRow<>(
+                    LossCommand.DeleteSetAside.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.OK,
+                    "ASIDEDEL <topic> <segment> <generation>",
+                    in -> new LossCommand.DeleteSetAside(in.name(), in.integer(), in.number()),
+                    (delete, out) ->
+                            out.word(delete.topics())
+                                    .number(delete.segment())
+                                    .number(delete.generation()));
+
     private LossVerbs() {}
 }

@@ -418,7 +418,6 @@ public enum Verb {
     OFFSETOF(OffsetVerbs.OFFSETOF),
     OFFSETS(OffsetVerbs.OFFSETS),
     TRIM(OffsetVerbs.TRIM),
-    COUNT(OffsetVerbs.COUNT),
     PARTS(PartitionVerbs.PARTS),
     COMMITS(KafkaVerbs.COMMITS),
     SHARED(CursorVerbs.SHARED),
@@ -504,6 +503,10 @@ public enum Verb {
     TXMARK(TransactionVerbs.TXMARK),
     TXOPEN(TransactionVerbs.TXOPEN),
     CURSCALL(CursorVerbs.CURSCALL),
+    COUNT(OffsetVerbs.COUNT),
+    ASIDE(LossVerbs.ASIDE),
+    ASIDEGET(LossVerbs.ASIDEGET),
+    ASIDEDEL(LossVerbs.ASIDEDEL),
     TXCHECK(TransactionVerbs.TXCHECK),
     TXREAD(TransactionVerbs.TXREAD),
     PREVIEW(

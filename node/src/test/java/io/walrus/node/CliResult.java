@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** The result of running the command line in this process, as the main class runs it. */
 record CliResult(int exitCode, String out, String err, boolean tookFastPath) {
@@ -43,7 +44,15 @@ record CliResult(int exitCode, String out, String err, boolean tookFastPath) {
         OptionalInt fast = WalrusCommandLine.runPlain(streams, arguments);
         int exitCode =
                 fast.orElseGet(
-                        () -> WalrusCommandLine.run(streams, arguments, () -> new Object[0]));
+                        () ->
+                                WalrusCommandLine.run(
+                                        streams,
+                                        arguments,
+                                        () ->
+                                                new Object[] {
+                                                    WalrusCommandLine.withMemberCommands(
+                                                            CommandSpec.create().name("node"))
+                                                }));
         return new CliResult(exitCode, out.toString(UTF_8), err.toString(UTF_8), fast.isPresent());
     }
 

@@ -10,10 +10,9 @@ package io.walrus.metadata;
  *   <li>Not sealed, and is still missing: The original store seals it with all its entries. A copy
  *       of that store cannot.
  *   <li>Given up as empty: It stays empty for all readers, and its entries get no topic offsets.
- *       The node keeps them until retention removes the segment. If it led the segment and has the
- *       same store, {@code walrus fetch TOPIC SEGMENT OFFSET} reads them.
- *   <li>Sealed with the entries of other replicas: The node deletes the additional entries. Copy
- *       its directory first if you need them.
+ *       The node sets them aside until retention removes the segment. If it led the segment and has
+ *       the same store, {@code walrus fetch TOPIC SEGMENT OFFSET} reads them.
+ *   <li>Sealed with the entries of other replicas: The node sets the additional entries aside.
  * </ul>
  */
 public enum Loss {

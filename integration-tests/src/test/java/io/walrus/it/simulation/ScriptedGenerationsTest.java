@@ -482,6 +482,7 @@ final class ScriptedGenerationsTest {
         for (Node node : clients.cluster.serving()) {
             node.store().segments().stream()
                     .filter(held -> !held.isAt(node.id(), node.member().holder.storeId(), state))
+                    .filter(held -> !node.store().setAside().keeps(held, state))
                     .forEach(held -> flaws.add("node " + node.id() + " keeps " + held));
         }
         for (TopicMetadata topic : state.topics().values()) {

@@ -1,5 +1,6 @@
 package io.walrus.node.compaction;
 
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
@@ -16,6 +17,9 @@ import java.util.List;
  * live data and not the history. A segment that loses nothing is rewritten only if it is small, or
  * joins at least as much data as it has. Retention removes whole segments, so a run also stays
  * within a quarter of each retention limit.
+ *
+ * <p>A segment that has lost its tail is rewritten alone. It thus keeps its count and the record of
+ * the loss, from which a returning node learns what to set aside.
  */
 final class MergePlan {
 
@@ -100,7 +104,9 @@ final class MergePlan {
         RetentionRule rule = facts.rule();
         SegmentSize size = facts.size(input.segment());
         return run.isEmpty()
-                || (runBytes + bytes <= bytesMax
+                || (input.segment().loss() != Loss.TAIL
+                        && run.get(0).segment().loss() != Loss.TAIL
+                        && runBytes + bytes <= bytesMax
                         && runRecords + input.survivors() <= partOf(rule.entries())
                         && (runRecords == 0
                                 || size.newestMillis() - runOldestMillis

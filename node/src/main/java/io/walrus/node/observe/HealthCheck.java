@@ -153,7 +153,8 @@ public final class HealthCheck {
                 faults,
                 true,
                 FeatureLevel.NEWEST,
-                waitingForUpgrade());
+                waitingForUpgrade(),
+                parts.store().setAside().list(self.view()).size());
     }
 
     private List<String> waitingForUpgrade() {

@@ -17,6 +17,7 @@ import java.util.Set;
  * @param isComplete false for an earlier release, which does not report all of its faults
  * @param featureLevel the highest level that it supports; 0 if that is not known
  * @param waitingForUpgrade its background work that needs a higher level
+ * @param setAsideSegments the number of segments of which it has set entries aside
  */
 public record NodeCondition(
         int id,
@@ -26,7 +27,8 @@ public record NodeCondition(
         List<HealthReason> faults,
         boolean isComplete,
         int featureLevel,
-        List<String> waitingForUpgrade) {
+        List<String> waitingForUpgrade,
+        int setAsideSegments) {
 
     private static final Set<HealthCode> WRITE_FAULTS =
             Set.of(HealthCode.LOG_FAILED, HealthCode.DISK_FULL, HealthCode.DISK_HANGS);
@@ -39,7 +41,7 @@ public record NodeCondition(
             long laggingSegments,
             List<HealthReason> faults,
             boolean isComplete) {
-        this(id, metadataLeader, hasLease, laggingSegments, faults, isComplete, 0, List.of());
+        this(id, metadataLeader, hasLease, laggingSegments, faults, isComplete, 0, List.of(), 0);
     }
 
     /** Fills in a missing feature level from what the members last said on their Raft ports. */
@@ -57,7 +59,8 @@ public record NodeCondition(
                         faults,
                         isComplete,
                         said,
-                        waitingForUpgrade);
+                        waitingForUpgrade,
+                        setAsideSegments);
     }
 
     /** The condition of a node that has not answered. */
@@ -97,6 +100,7 @@ public record NodeCondition(
                 .put("faults", rows)
                 .put("feature_level", featureLevel)
                 .put("waiting_for_upgrade", new JsonArray(waitingForUpgrade))
+                .put("set_aside_segments", setAsideSegments)
                 .encode();
     }
 
@@ -114,7 +118,8 @@ public record NodeCondition(
                 json.getInteger("feature_level", 0),
                 json.getJsonArray("waiting_for_upgrade", new JsonArray()).stream()
                         .map(String::valueOf)
-                        .toList());
+                        .toList(),
+                json.getInteger("set_aside_segments", 0));
     }
 
     private static HealthReason faultIn(JsonObject row, int node) {

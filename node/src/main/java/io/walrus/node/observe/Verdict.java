@@ -6,6 +6,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.HealthStatus;
 import io.walrus.protocol.Partition;
+import io.walrus.text.HostPort;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -23,9 +24,14 @@ import java.util.stream.Collectors;
  * @param node the node that made the check
  * @param reasons the most serious first; empty if the cluster is healthy
  * @param partlyChecked the nodes that run an earlier release, which does not report all faults
+ * @param notes what an operator should know about the nodes, although it is not a fault
  */
 public record Verdict(
-        int node, List<HealthReason> reasons, List<Integer> partlyChecked, UpgradeStatus upgrade) {
+        int node,
+        List<HealthReason> reasons,
+        List<Integer> partlyChecked,
+        UpgradeStatus upgrade,
+        List<String> notes) {
 
     /** These reasons say which data is out of reach, and therefore why requests fail. */
     private static final Set<HealthCode> UNREACHABLE =
@@ -40,7 +46,8 @@ public record Verdict(
                 node,
                 List.of(HealthReason.of(HealthCode.NOT_SERVING, node)),
                 List.of(),
-                UpgradeStatus.UNKNOWN);
+                UpgradeStatus.UNKNOWN,
+                List.of());
     }
 
     /**
@@ -89,7 +96,21 @@ public record Verdict(
                 own.id(),
                 List.copyOf(reasons),
                 List.copyOf(idsOf(nodes, node -> !node.isComplete())),
-                UpgradeStatus.of(view, nodes));
+                UpgradeStatus.of(view, nodes),
+                nodes.stream()
+                        .filter(node -> node.setAsideSegments() > 0)
+                        .map(node -> setAsideNote(node, view))
+                        .toList());
+    }
+
+    private static String setAsideNote(NodeCondition node, ClusterMetadata view) {
+        String address =
+                view.node(node.id())
+                        .map(one -> HostPort.text(one.clientHost(), one.clientPort()))
+                        .orElse("HOST:PORT");
+        int count = node.setAsideSegments();
+        return "Node %d has set aside lost entries of %d %s. To export or delete them, start with 'walrus node set-aside list --addr %s'."
+                .formatted(node.id(), count, count == 1 ? "segment" : "segments", address);
     }
 
     private static void addLeases(List<HealthReason> reasons, List<NodeCondition> nodes) {
@@ -149,9 +170,10 @@ public record Verdict(
                         .put("reasons", rows)
                         .put("checked_by", node)
                         .put("partly_checked", new JsonArray(partlyChecked));
-        List<String> notes = upgrade.notes(visible);
-        if (!notes.isEmpty()) {
-            json.put("notes", new JsonArray(notes));
+        List<String> shown = new ArrayList<>(notes);
+        shown.addAll(upgrade.notes(visible));
+        if (!shown.isEmpty()) {
+            json.put("notes", new JsonArray(shown));
         }
         return upgrade.current() == 0 ? json : json.put("feature_level", upgrade.toJson());
     }

@@ -3,6 +3,7 @@ package io.walrus.node.replica;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
@@ -201,6 +202,10 @@ final class ReplicaLinks {
     /** See {@link RemovedSegments#isObsolete}. */
     boolean isObsolete(StoredSegment segment) {
         return RemovedSegments.isObsolete(segment, metadata.view());
+    }
+
+    ClusterMetadata view() {
+        return metadata.view();
     }
 
     /** The request that makes a node copy this generation of a segment from the source. */

@@ -16,6 +16,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.SetAsideCopies;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
@@ -125,6 +126,9 @@ final class ReplicaRepair {
     void examine(ClusterMetadata view, Collection<TopicMetadata> topics) {
         for (TopicMetadata topic : topics) {
             for (SegmentMetadata segment : topic.segments()) {
+                if (SetAsideCopies.isWrittenOff(segment)) {
+                    store.setAside().examine(StoredSegment.of(topic, segment.number()), view);
+                }
                 if (segment.state() == SegmentState.SEALED
                         && !segment.isAt(self.nodeId(), self.storeId())) {
                     examine(view, topic, segment);
@@ -272,7 +276,7 @@ final class ReplicaRepair {
     private boolean isSurplus(StoredSegment segment, ClusterMetadata view) {
         return segment.knownIn(view)
                 .filter(known -> known.state() == SegmentState.SEALED)
-                .filter(known -> !isWorthSalvaging(segment, known))
+                .filter(known -> !known.isGivenUp())
                 .filter(known -> !known.isAt(self.nodeId(), self.storeId()))
                 .filter(
                         known ->
@@ -283,19 +287,6 @@ final class ReplicaRepair {
                                                                 .knownIn(view)
                                                                 .orElseThrow()))
                 .isPresent();
-    }
-
-    /**
-     * Whether this copy may have acknowledged entries that the cluster has written off. Below
-     * {@link FeatureLevel#RECOVERY}, such a segment is merely sealed as empty. Unlike a seal that
-     * has asked the replicas, that one records no size.
-     */
-    private boolean isWorthSalvaging(StoredSegment segment, SegmentMetadata known) {
-        return known.isGivenUp()
-                || (known.isSealedEmpty()
-                        && known.size().isEmpty()
-                        && store.replicas().count(segment) > 0
-                        && !store.replicas().isDamaged(segment));
     }
 
     private CompletionStage<?> startCopies() {
@@ -452,7 +443,7 @@ final class ReplicaRepair {
     }
 
     private void dropIfHeld(StoredSegment segment) {
-        if (isHeld(segment)) {
+        if (isHeld(segment) && !store.setAside().keeps(segment, metadata.view())) {
             copier.remove(segment, () -> store.replicas().drop(segment))
                     .whenComplete(
                             (dropped, failure) -> {

@@ -209,7 +209,7 @@ final class SegmentCopier {
         boolean isUseless =
                 links.isObsolete(segment)
                         || (segment.generation() > 0 && !store.replicas().isSealed(segment));
-        return isUseless
+        return isUseless && !store.setAside().keeps(segment, links.view())
                 ? store.replicas()
                         .drop(segment)
                         .thenCompose(dropped -> CompletableFuture.failedStage(failure))
@@ -226,13 +226,19 @@ final class SegmentCopier {
                         (read, failure) -> {
                             boolean isStuck = has < count && store.replicas().isSealed(segment);
                             if (isStuck || store.replicas().isDamaged(segment)) {
-                                return store.replicas().drop(segment).thenApply(dropped -> 0L);
+                                return startOver(segment);
                             }
                             return failure == null
                                     ? CompletableFuture.completedStage(has)
                                     : CompletableFuture.<Long>failedStage(failure);
                         })
                 .thenCompose(kept -> kept);
+    }
+
+    private CompletionStage<Long> startOver(StoredSegment segment) {
+        return store.setAside().keeps(segment, links.view())
+                ? CompletableFuture.failedStage(damagedAndSetAside(segment))
+                : store.replicas().drop(segment).thenApply(dropped -> 0L);
     }
 
     /** How many of the entries here stay, if a recovery may count on them. */
@@ -327,6 +333,13 @@ final class SegmentCopier {
     private static RefusedException damaged(StoredSegment segment) {
         return new RefusedException(
                 ErrorCode.DAMAGED, "this node's copy of " + segment + " is damaged");
+    }
+
+    private static RefusedException damagedAndSetAside(StoredSegment segment) {
+        return new RefusedException(
+                ErrorCode.DAMAGED,
+                "this node's copy of %s is damaged, but has lost entries that are set aside; it is replaced after 'walrus node set-aside export' and 'walrus node set-aside delete'"
+                        .formatted(segment));
     }
 
     private static RefusedException notNow(String why) {

@@ -152,6 +152,7 @@ public final class SegmentPacker {
         return segment.knownIn(view)
                 .filter(known -> isAllowed(view, segment.topic().knownIn(view).orElseThrow()))
                 .filter(this::isSealedHere)
+                .filter(known -> !store.setAside().keeps(segment, view))
                 .map(SegmentMetadata::count)
                 .filter(count -> store.mayPack(segment, count.getAsLong()))
                 .orElse(OptionalLong.empty());

@@ -5,6 +5,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.SetAsideCopies;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.task.Ticker;
 import java.util.HashMap;
@@ -21,7 +22,8 @@ import java.util.stream.IntStream;
  * Deletes this node's copies of segments that retention has removed, and the generations that
  * compaction has replaced, absorbed or abandoned. It acts when the metadata shows it, and at the
  * first look also on what changed while the node was down. A crash in the middle leaves copies that
- * the next start deletes. Any thread; nothing blocks.
+ * the next start deletes. It spares the copies that are {@linkplain SetAsideCopies set aside}. Any
+ * thread; nothing blocks.
  */
 public final class RemovedSegments {
 
@@ -32,6 +34,9 @@ public final class RemovedSegments {
     private final Set<StoredSegment> deleting = ConcurrentHashMap.newKeySet();
 
     private final Sweeps sweeps;
+
+    /** Obsolete copies that are set aside, which any change of their topic may end. */
+    private final Set<StoredSegment> spared = ConcurrentHashMap.newKeySet();
 
     /** Each topic as of its last change. */
     private final Map<String, TopicMetadata> seen = new HashMap<>();
@@ -84,6 +89,7 @@ public final class RemovedSegments {
         if (change.topics().isEmpty()) {
             seen.keySet().retainAll(last.topics().keySet());
         }
+        reconsiderSpared(change);
         boolean hasUnseenRemovals = false;
         for (String name : change.topics().orElseGet(last.topics()::keySet)) {
             TopicMetadata topic = last.topic(name).orElse(null);
@@ -101,6 +107,14 @@ public final class RemovedSegments {
             sweeps.once();
         } else if (hasUnseenRemovals) {
             sweeps.begin();
+        }
+    }
+
+    private void reconsiderSpared(ViewChange change) {
+        for (StoredSegment segment : spared) {
+            if (change.topics().map(names -> names.contains(segment.topic().name())).orElse(true)) {
+                delete(segment, OptionalLong.empty());
+            }
         }
     }
 
@@ -154,6 +168,11 @@ public final class RemovedSegments {
     }
 
     private void delete(StoredSegment segment, OptionalLong count) {
+        if (store.setAside().keeps(segment, last)) {
+            spared.add(segment);
+            return;
+        }
+        spared.remove(segment);
         if (!deleting.add(segment)) {
             return;
         }

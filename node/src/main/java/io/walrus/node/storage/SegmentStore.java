@@ -68,6 +68,7 @@ public final class SegmentStore {
     private ReplicaStore replicas;
     private SegmentSizes sizes;
     private SegmentReads reads;
+    private SetAsideCopies setAside;
 
     /**
      * @param gate asked at each write and before each ack
@@ -190,6 +191,7 @@ public final class SegmentStore {
                         new WarmRanges(scheduler::nanoTime),
                         damaged);
         this.sizes = new SegmentSizes(wal, stored, replicas);
+        this.setAside = new SetAsideCopies(wal, stored, this);
     }
 
     private SegmentWriter newWriter(
@@ -283,6 +285,11 @@ public final class SegmentStore {
     /** The segments that other nodes lead. */
     public ReplicaStore replicas() {
         return replicas;
+    }
+
+    /** The copies with entries that the cluster has lost. */
+    public SetAsideCopies setAside() {
+        return setAside;
     }
 
     /** What opening the engine found and cut. */

@@ -8,6 +8,7 @@ import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.topic.TopicChanges;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
@@ -37,6 +38,7 @@ public final class NativeVerbs {
     private final TopicChanges changes;
     private final RequestHandlers handlers;
     private final Losses losses;
+    private final SetAsideHandlers setAside;
     private final ClientRequests clients;
 
     public NativeVerbs(
@@ -45,13 +47,15 @@ public final class NativeVerbs {
             MetadataService metadata,
             TopicChanges changes,
             RequestHandlers handlers,
-            Losses losses) {
+            Losses losses,
+            SegmentStore store) {
         this.router = router;
         this.plane = plane;
         this.metadata = metadata;
         this.changes = changes;
         this.handlers = handlers;
         this.losses = losses;
+        this.setAside = new SetAsideHandlers(metadata, store.setAside());
         this.clients = new ClientRequests(router, handlers.longPolls(), metadata);
     }
 
@@ -97,6 +101,12 @@ public final class NativeVerbs {
                                     handlers.transactions()
                                             .abort((TransactionCommand.Abort) command));
             case WATCH -> answer.accept(handlers.watches().receive((WatchCommand) command));
+            case ASIDE, ASIDEGET, ASIDEDEL ->
+                    Answer.of(answer)
+                            .completeWith(
+                                    ReplyCodecs.VERBATIM,
+                                    Future.fromCompletionStage(
+                                            setAside.answer((LossCommand) command)));
             case MISSING, GIVEUP -> losses.answer((LossCommand) command, answer);
             default -> {
                 if (isPeer) {

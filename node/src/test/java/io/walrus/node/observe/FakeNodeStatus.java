@@ -40,7 +40,7 @@ final class FakeNodeStatus implements NodeStatus {
     Set<Integer> voters = Set.of();
     RebalanceReport rebalancing = RebalanceReport.IDLE;
 
-    Verdict verdict = new Verdict(1, List.of(), List.of(), UpgradeStatus.UNKNOWN);
+    Verdict verdict = new Verdict(1, List.of(), List.of(), UpgradeStatus.UNKNOWN, List.of());
 
     @Override
     public CompletionStage<Optional<String>> catchUp() {

@@ -71,7 +71,7 @@ final class VerdictTest {
     }
 
     private static NodeCondition supporting(int id, int level, String waiting) {
-        return new NodeCondition(id, 1, true, 0, List.of(), true, level, List.of(waiting));
+        return new NodeCondition(id, 1, true, 0, List.of(), true, level, List.of(waiting), 0);
     }
 
     @Test

@@ -363,7 +363,7 @@ public final class DataPlaneWiring {
                         new ReplyMemory(memory),
                         clockNanos);
 
-        this.verbs = new NativeVerbs(router, dataPlane, metadata, changes, handlers, losses);
+        this.verbs = new NativeVerbs(router, dataPlane, metadata, changes, handlers, losses, store);
 
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);

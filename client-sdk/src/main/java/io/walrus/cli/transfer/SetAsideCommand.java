@@ -1,0 +1,325 @@
+package io.walrus.cli.transfer;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.output.AtomicFile;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.Confirmation;
+import io.walrus.cli.output.EntryLine;
+import io.walrus.cli.output.EntryWriter;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.output.FormatOption;
+import io.walrus.cli.output.OutputFormat;
+import io.walrus.cli.output.TextTable;
+import io.walrus.client.Place;
+import io.walrus.protocol.LossCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code walrus node set-aside}: the entries that a returning node has, and the cluster has lost.
+ */
+@CommandLine.Command(
+        name = "set-aside",
+        description = {
+            "List, export or delete the lost entries that the node at --addr still has.",
+            "A node that returns after a loss sets aside the entries that the cluster cannot take back. It keeps them until you delete them, or until their segment is removed from its topic."
+        },
+        mixinStandardHelpOptions = true,
+        subcommands = {
+            SetAsideCommand.ListCopies.class,
+            SetAsideCommand.Export.class,
+            SetAsideCommand.Delete.class
+        })
+// picocli sets the fields.
+@SuppressWarnings("NullAway.Init")
+public final class SetAsideCommand implements Runnable {
+    private static final String TOPIC = "A topic, or one of its partitions, as in orders@2.";
+
+    @Spec private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw WalrusCommand.subcommandMissing(spec);
+    }
+
+    /** A row of the reply to {@link LossCommand.ListSetAside}. */
+    private record Copy(JsonObject row) {
+        @Nullable Integer partition() {
+            return row.getBoolean("partitioned") ? row.getInteger("partition") : null;
+        }
+
+        String name() {
+            return row.getString("topic") + (partition() == null ? "" : "@" + partition());
+        }
+
+        int segment() {
+            return row.getInteger("segment");
+        }
+
+        long generation() {
+            return row.getLong("generation");
+        }
+
+        long from() {
+            return row.getLong("from");
+        }
+
+        long end() {
+            return row.getLong("end");
+        }
+    }
+
+    /** What the subcommands have in common. */
+    abstract static class OnCopies implements Runnable {
+        @Spec CommandSpec spec;
+        @Mixin private ServerOptions server;
+        ServerConnection connection;
+
+        WalrusCommand root() {
+            return WalrusCommand.rootOf(spec);
+        }
+
+        /** Connects, and returns the node's copies of a topic, or of all topics for null. */
+        List<Copy> copiesOf(@Nullable String topic) {
+            CommandLine command = spec.commandLine();
+            String topics =
+                    topic == null
+                            ? LossCommand.ALL
+                            : WalrusCommand.topicOrPartition(command, topic);
+            connection = root().connectToOneNode(command, server);
+            var copies = new ArrayList<Copy>();
+            JsonObject page;
+            do {
+                var request = new LossCommand.ListSetAside(topics, copies.size());
+                page = ServerConnection.json((Reply.Json) connection.call(request));
+                page.getJsonArray("copies").forEach(row -> copies.add(new Copy((JsonObject) row)));
+            } while (copies.size() < page.getInteger("count"));
+            return copies;
+        }
+    }
+
+    @CommandLine.Command(
+            name = "list",
+            description = "List the segments of which the node has set entries aside.",
+            footer = {"", "OFFSETS also counts transaction markers, aborted records and holes."},
+            mixinStandardHelpOptions = true)
+    static final class ListCopies extends OnCopies {
+        @Mixin private FormatOption output;
+
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "TOPIC",
+                description = TOPIC + " Default: all topics.")
+        private @Nullable String topic;
+
+        @Override
+        public void run() {
+            List<Copy> copies = copiesOf(topic);
+            if (output.format() == OutputFormat.JSON) {
+                root().writeLine(new JsonArray(copies.stream().map(Copy::row).toList()).encode());
+            } else if (copies.isEmpty()) {
+                root().note(nothingOf(topic));
+            } else {
+                root().writeLine(table(copies));
+                root().note(
+                                "Save them with 'walrus node set-aside export TOPIC FILE', and then run 'walrus node set-aside delete TOPIC'.");
+            }
+        }
+    }
+
+    @CommandLine.Command(
+            name = "export",
+            description = "Write a topic's set-aside entries to a file for 'walrus topic import'.",
+            mixinStandardHelpOptions = true)
+    static final class Export extends OnCopies {
+        @Parameters(index = "0", paramLabel = "TOPIC", description = TOPIC)
+        private String topic;
+
+        @Parameters(
+                index = "1",
+                paramLabel = "FILE",
+                description =
+                        "A new file, or - for standard output. A name that ends in .gz is compressed.")
+        private String file;
+
+        @Option(
+                names = "--include-undecided",
+                description =
+                        "Also export the records of transactions whose outcome is not in the same segment. They may have been aborted.")
+        private boolean includesUndecided;
+
+        private long exported;
+        private long undecided;
+        private long damaged;
+
+        @Override
+        public void run() {
+            List<Copy> copies = copiesOf(topic);
+            if (copies.isEmpty()) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "this node has set aside no entries of %s, so nothing was written; 'walrus cluster health' names the nodes that have any"
+                                .formatted(topic));
+            }
+            try {
+                if (file.equals("-")) {
+                    write(copies, root().streams().out());
+                } else {
+                    writeFile(copies, Path.of(file));
+                }
+            } catch (IOException failure) {
+                throw file.equals("-")
+                        ? CliFailure.ofOutput(failure)
+                        : new CliFailure(
+                                ExitCode.REFUSED,
+                                "cannot write %s: %s".formatted(file, failure.getMessage()));
+            }
+            report(copies.get(0).row().getBoolean("compacted"));
+        }
+
+        /** An existing file may be the only export of entries that have been deleted since. */
+        private void writeFile(List<Copy> copies, Path path) throws IOException {
+            if (Files.exists(path)) {
+                throw new CliFailure(
+                        ExitCode.USAGE,
+                        file + " already exists, so nothing was written; choose a new file");
+            }
+            if (!Files.isDirectory(path.toAbsolutePath().resolveSibling("."))) {
+                throw new IOException("its directory does not exist");
+            }
+            AtomicFile.write(path, ".partial", out -> write(copies, out));
+        }
+
+        private void write(List<Copy> copies, OutputStream target) throws IOException {
+            OutputStream out = file.endsWith(".gz") ? new GZIPOutputStream(target) : target;
+            for (Copy copy : copies) {
+                for (long offset = copy.from(); offset < copy.end(); ) {
+                    offset = writePage(copy, offset, out);
+                }
+            }
+            if (out instanceof GZIPOutputStream zipped) {
+                zipped.finish();
+            }
+            out.flush();
+        }
+
+        /** Returns the offset at which to continue. */
+        private long writePage(Copy copy, long offset, OutputStream out) throws IOException {
+            var read =
+                    new LossCommand.ReadSetAside(
+                            copy.name(), copy.segment(), copy.generation(), offset);
+            var page = (Reply.Batch) connection.call(read);
+            damaged += page.entries().get(0).getLong(0);
+            for (Buffer entry : page.entries().subList(1, page.entries().size())) {
+                if (entry.getByte(Long.BYTES) != 0 && !includesUndecided) {
+                    undecided++;
+                    continue;
+                }
+                var place = new Place(copy.segment(), entry.getLong(0));
+                var stored = StoredRecord.decode(entry.slice(Long.BYTES + 1, entry.length()));
+                out.write(EntryLine.of(place, stored, copy.partition()).write().getBytes());
+                out.write('\n');
+                exported++;
+            }
+            return page.nextOffset();
+        }
+
+        private void report(boolean isCompacted) {
+            root().note("Exported %s.".formatted(EntryWriter.counted(exported)));
+            if (undecided > 0) {
+                root().note(
+                                "Left out %s of transactions whose outcome is unknown; --include-undecided exports such entries too."
+                                        .formatted(EntryWriter.counted(undecided)));
+            }
+            if (isCompacted) {
+                root().note(
+                                "The topic is compacted, so an import into it would replace newer values and bring deleted keys back. Import into another topic, and compare the two.");
+            }
+            if (damaged > 0) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "the node's copy is damaged, so the export lacks up to %s; it has all the others"
+                                .formatted(EntryWriter.counted(damaged)));
+            }
+        }
+    }
+
+    @CommandLine.Command(
+            name = "delete",
+            description = "Permanently delete a topic's set-aside entries from the node.",
+            mixinStandardHelpOptions = true)
+    static final class Delete extends OnCopies {
+        @Parameters(paramLabel = "TOPIC", description = TOPIC)
+        private String topic;
+
+        @Option(names = "--yes", description = "Do not ask for confirmation.")
+        private boolean isConfirmed;
+
+        @Override
+        public void run() {
+            List<Copy> copies = copiesOf(topic);
+            if (copies.isEmpty()) {
+                root().note(nothingOf(topic));
+                return;
+            }
+            root().writeLine(table(copies));
+            if (!isConfirmed) {
+                confirm();
+            }
+            for (Copy copy : copies) {
+                connection.call(
+                        new LossCommand.DeleteSetAside(
+                                copy.name(), copy.segment(), copy.generation()));
+            }
+            root().note("Deleted the set-aside entries of %s.".formatted(topic));
+        }
+
+        private void confirm() {
+            if (!root().streams().inIsTerminal()) {
+                throw new CommandLine.ParameterException(
+                        spec.commandLine(),
+                        "nothing was changed; add --yes to delete these entries permanently");
+            }
+            if (!Confirmation.isGiven(
+                    root().streams(),
+                    "This may be the only copy of these entries, and deleting it cannot be undone.")) {
+                throw new CliFailure(ExitCode.REFUSED, "nothing was deleted");
+            }
+        }
+    }
+
+    private static String table(List<Copy> copies) {
+        TextTable table =
+                new TextTable()
+                        .words("TOPIC")
+                        .numbers("SEGMENT")
+                        .numbers("FROM")
+                        .numbers("OFFSETS");
+        copies.forEach(
+                one -> table.row(one.name(), one.segment(), one.from(), one.end() - one.from()));
+        return table.text();
+    }
+
+    private static String nothingOf(@Nullable String topic) {
+        return "This node has set aside no entries" + (topic == null ? "." : " of " + topic + ".");
+    }
+}
