@@ -255,19 +255,32 @@ final class ScriptedHolesTest {
                 });
     }
 
-    @Test
-    void kafkaFetchOfOnlyHolesGetsAnEmptyControlBatch() {
+    @ParameterizedTest
+    @CsvSource({"other, 0", "librdkafka, 1"})
+    void kafkaFetchOfOnlyHolesGetsAnEmptyBatchOrAMarker(String library, int markers) {
         run(
-                script ->
-                        assertThat(fetch(script, connectKafka(script), END - 2, 1 << 20))
-                                .singleElement()
-                                .satisfies(
-                                        batch -> {
-                                            batch.ensureValid();
-                                            assertThat(batch.isControlBatch()).isTrue();
-                                            assertThat(batch.countOrNull()).isZero();
-                                            assertThat(batch.nextOffset()).isEqualTo(END);
-                                        }));
+                script -> {
+                    KafkaLink kafka = connectKafka(script).as(library);
+                    List<RecordBatch> batches = fetch(script, kafka, END - 2, 1 << 20);
+
+                    assertThat(batches).hasSize(1);
+                    RecordBatch batch = batches.get(0);
+                    batch.ensureValid();
+                    assertThat(batch.isControlBatch()).isEqualTo(markers > 0);
+                    assertThat(batch.countOrNull()).isEqualTo(markers);
+                    assertThat(batch.nextOffset()).isEqualTo(END);
+                });
+    }
+
+    @Test
+    void kafkaGoGetsNoBatchWithoutRecords() {
+        run(
+                script -> {
+                    KafkaLink kafka = connectKafka(script);
+
+                    assertThat(fetch(script, kafka, TOPIC, END - 2, 1 << 20, 10)).isEmpty();
+                    assertThat(fetch(script, kafka, TOPIC, 0, 1 << 20, 10)).isNotEmpty();
+                });
     }
 
     @ParameterizedTest
@@ -556,6 +569,11 @@ final class ScriptedHolesTest {
 
     static List<RecordBatch> fetch(
             Script script, KafkaLink kafka, String name, long offset, int bytes) {
+        return fetch(script, kafka, name, offset, bytes, 12);
+    }
+
+    private static List<RecordBatch> fetch(
+            Script script, KafkaLink kafka, String name, long offset, int bytes, int version) {
         var partition =
                 new FetchRequestData.FetchPartition()
                         .setFetchOffset(offset)
@@ -566,7 +584,7 @@ final class ScriptedHolesTest {
                 new FetchRequestData().setMinBytes(1).setMaxWaitMs(50).setTopics(List.of(topic));
         FetchResponseData reply =
                 script.clients
-                        .await(kafka.send(request, 12, FetchResponseData.class))
+                        .await(kafka.send(request, version, FetchResponseData.class))
                         .orElseThrow();
         var batches = new ArrayList<RecordBatch>();
         FetchResponse.recordsOrFail(reply.responses().get(0).partitions().get(0))

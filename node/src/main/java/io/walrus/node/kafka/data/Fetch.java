@@ -159,7 +159,8 @@ final class Fetch {
                             deadlineNanos,
                             name,
                             wanted,
-                            isolation);
+                            isolation,
+                            HolesReply.to(request));
             added.add(fetch);
             topicResponse.partitions().add(fetch.result());
         }

@@ -21,7 +21,7 @@ import org.apache.kafka.common.utils.ByteUtils;
  * log. Used by one thread at a time.
  *
  * <p>A consumer continues after the last offset of a batch, even if that has no record. Holes after
- * the last record are therefore skipped by extending its batch, or with a batch without records.
+ * the last record are therefore skipped by extending its batch, or with a {@link HolesReply}.
  *
  * <p>A partition with transactions usually ends in a hole. Some clients advance their position only
  * with a record, so they get a commit marker in that place. No batch belongs to its producer.
@@ -43,6 +43,7 @@ final class FetchedRecords implements RecordSink {
     private long recordsEnd;
 
     private boolean marksHoles;
+    private HolesReply holesReply = HolesReply.EMPTY_BATCH;
     private long endOffset;
     private int bytesMax;
     private long firstBytesMax;
@@ -94,6 +95,11 @@ final class FetchedRecords implements RecordSink {
     /** Sets the source of the leader epoch of each topic offset. */
     void useEpochs(LongToIntFunction epochAt) {
         epochs = epochAt;
+    }
+
+    /** Sets what the consumer gets for nothing but holes, unless they are marked. */
+    void answerHolesWith(HolesReply reply) {
+        holesReply = reply;
     }
 
     /** Sets whether holes after the last record end with a marker. */
@@ -174,13 +180,16 @@ final class FetchedRecords implements RecordSink {
         }
     }
 
+    /** Whether the reply has no records, but moves the consumer past holes. */
     boolean hasOnlyHoles() {
-        return bytes() == 0 && nextOffset > fetchOffset;
+        return bytes() == 0
+                && nextOffset > fetchOffset
+                && (marksHoles || holesReply != HolesReply.NOTHING);
     }
 
     MemoryRecords build() {
         if (hasOnlyHoles()) {
-            return marksHoles ? marker() : holes();
+            return marksHoles || holesReply == HolesReply.MARKER ? marker() : emptyBatch();
         }
         endBatch();
         if (endsWithMarker() && nextOffset > recordsEnd) {
@@ -212,8 +221,7 @@ final class FetchedRecords implements RecordSink {
         }
     }
 
-    /** Unless this is a control batch, librdkafka doubles its fetch size, and eventually fails. */
-    private MemoryRecords holes() {
+    private MemoryRecords emptyBatch() {
         var header = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
         DefaultRecordBatch.writeEmptyHeader(
                 header,
@@ -227,7 +235,7 @@ final class FetchedRecords implements RecordSink {
                 TimestampType.CREATE_TIME,
                 RecordBatch.NO_TIMESTAMP,
                 false,
-                true);
+                false);
         return MemoryRecords.readableRecords(header.flip());
     }
 

@@ -58,13 +58,15 @@ final class PartitionFetch {
             long dueNanos,
             @Nullable String topic,
             FetchPartition wanted,
-            Isolation isolation) {
+            Isolation isolation,
+            HolesReply holesReply) {
         this.outcomes = outcomes;
         this.dueNanos = dueNanos;
         this.reads = reads;
         this.topic = topic;
         this.wanted = wanted;
         this.records = reads.emptyAt(wanted.fetchOffset(), isolation);
+        records.answerHolesWith(holesReply);
         result.setPartitionIndex(wanted.partition()).setHighWatermark(-1);
     }
 
