@@ -8,7 +8,7 @@
                                    and deletes the first 150 records of partition 0
     describe TOPIC GROUP           prints what the admin API reports about both
     list                           prints the names of all topics and groups
-    delete TOPIC GROUP             deletes both
+    delete TOPIC GROUP             deletes both, or only the topic if the library cannot delete groups
     transaction TOPIC END          stores the records on standard input in a transaction; END is "commit" or "abort"
 
 Records are JSON lines. BOOTSTRAP, SASL_MECHANISM, SASL_USER and SASL_PASSWORD are in the environment.
@@ -52,6 +52,7 @@ def by_partition(records):
 class Library:
     codecs = CODECS
     has_consumer_protocol = False
+    deletes_groups = True
 
     def __init__(self, command, version):
         self.command = command
@@ -99,7 +100,7 @@ class Library:
         eventually(lambda: json.loads(self.call(cluster, "describe", topic, group)),
                    {"partitions": 5, "retention": "86400000", "start": 150, "committed": 300, "state": "empty"})
         self.call(cluster, "delete", topic, group)
-        eventually(listed, (False, False))
+        eventually(listed, (False, not self.deletes_groups))
 
     def sasl(self, cluster, topic):
         self.call(cluster, "create", topic)
@@ -157,6 +158,13 @@ class ConfluentKafka(Library):
 class KafkaPython(Library):
     def __init__(self):
         super().__init__(install.python("kafka_python.py"), VERSIONS["pip"]["kafka-python"])
+
+
+class AioKafka(Library):
+    deletes_groups = False
+
+    def __init__(self):
+        super().__init__(install.python("aio_kafka.py"), VERSIONS["pip"]["aiokafka"])
 
 
 class FranzGo(Library):
