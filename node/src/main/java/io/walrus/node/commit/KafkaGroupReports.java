@@ -2,6 +2,7 @@ package io.walrus.node.commit;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.Reason;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -10,6 +11,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -28,6 +30,9 @@ public final class KafkaGroupReports {
     private volatile Function<StoredOffsets, CompletionStage<List<KafkaGroup>>> listener =
             stored -> CompletableFuture.completedStage(List.of());
 
+    private volatile BiFunction<StoredOffsets, String, CompletionStage<Set<String>>> topicFinder =
+            (stored, group) -> CompletableFuture.completedStage(stored.state().topicsOf(group));
+
     KafkaGroupReports(Supplier<ClusterMetadata> view) {
         this.view = view;
     }
@@ -35,6 +40,26 @@ public final class KafkaGroupReports {
     /** Sets the source of the members and states. A node without a Kafka port has none. */
     public void describeWith(Function<StoredOffsets, CompletionStage<List<KafkaGroup>>> source) {
         listener = source;
+    }
+
+    /** Sets the source of a group's topics. A node without a Kafka port knows only its offsets. */
+    public void findTopicsWith(
+            BiFunction<StoredOffsets, String, CompletionStage<Set<String>>> source) {
+        topicFinder = source;
+    }
+
+    /** Returns the topics that determine the rights on a group. Fails if they are not known. */
+    CompletionStage<Set<String>> topicsOf(StoredOffsets stored, String group) {
+        if (stored.state().isEmpty()) {
+            return CompletableFuture.completedStage(Set.of());
+        }
+        return topicFinder
+                .apply(stored, group)
+                .exceptionally(
+                        failure -> {
+                            throw Reason.CHANGED.refusal(
+                                    "the group's coordinator is changing; try again");
+                        });
     }
 
     /**

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
  * The configs that are set on a Kafka group. Clients ask any broker for them, which asks the
  * group's coordinator with KCONFIG.
  *
- * @param topics the topics in which the group has committed offsets, which determine the rights
+ * @param topics the topics that determine the rights on the group
  */
 public record KafkaGroupSettings(Map<String, String> configs, List<String> topics) {
 
@@ -60,7 +60,10 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
 
     /** Answers on the coordinator, once the changes and all earlier ones are stored. */
     public static CompletionStage<KafkaGroupSettings> apply(
-            KafkaCommand.KafkaConfigs request, StoredOffsets stored, MetadataService metadata) {
+            KafkaCommand.KafkaConfigs request,
+            StoredOffsets stored,
+            KafkaGroupReports reports,
+            MetadataService metadata) {
         JsonObject json = parse(request.entries().get(0));
         String group = json.getString("group");
         OffsetsState state = stored.state();
@@ -68,10 +71,11 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
         return stored.confirmed()
                 .thenCompose(
                         before -> store(group, changesIn(values, group, state), stored, metadata))
+                .thenCompose(done -> reports.topicsOf(stored, group))
                 .thenApply(
-                        done ->
+                        topics ->
                                 new KafkaGroupSettings(
-                                        state.configsOf(group), state.topicsOf(group)));
+                                        state.configsOf(group), List.copyOf(topics)));
     }
 
     private static JsonObject parse(Buffer entry) {

@@ -6,10 +6,12 @@ import io.walrus.protocol.Partition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -153,10 +155,14 @@ public final class OffsetsState {
         return List.copyOf(configsByGroup.keySet());
     }
 
-    /** Returns the topics in which a group has committed offsets. */
-    public synchronized List<String> topicsOf(String group) {
+    /** Returns a new set of the topics in which a group has committed or pending offsets. */
+    public synchronized Set<String> topicsOf(String group) {
+        var topics = new HashSet<>(pending.topicsOf(group));
         Group found = groups.get(group);
-        return found == null ? List.of() : List.copyOf(found.offsetsByTopic.keySet());
+        if (found != null) {
+            topics.addAll(found.offsetsByTopic.keySet());
+        }
+        return topics;
     }
 
     /** Returns the existing topics in which each group has committed offsets. */

@@ -27,6 +27,7 @@ final class PendingOffsets {
     private final Map<OffsetKey, Map<Long, CommittedOffset>> byKey = new LinkedHashMap<>();
 
     private final Map<Long, Set<OffsetKey>> byTransaction = new LinkedHashMap<>();
+    private final GroupTopics topics = new GroupTopics();
     private long bytes;
 
     /** Follows one record of the log, and returns the pending offsets that it commits. */
@@ -48,6 +49,7 @@ final class PendingOffsets {
         remove(transaction, key);
         byKey.computeIfAbsent(key, absent -> new LinkedHashMap<>()).put(transaction, offset);
         byTransaction.computeIfAbsent(transaction, absent -> new LinkedHashSet<>()).add(key);
+        topics.add(key.group(), key.partition().topic());
         bytes += OffsetsState.bytesOf(offset);
     }
 
@@ -67,7 +69,12 @@ final class PendingOffsets {
     }
 
     private void remove(long transaction, OffsetKey key) {
-        bytes -= find(transaction, key).map(OffsetsState::bytesOf).orElse(0L);
+        Optional<CommittedOffset> offset = find(transaction, key);
+        if (offset.isEmpty()) {
+            return;
+        }
+        topics.remove(key.group(), key.partition().topic());
+        bytes -= OffsetsState.bytesOf(offset.get());
         byKey.computeIfPresent(
                 key, (same, all) -> all.remove(transaction) != null && all.isEmpty() ? null : all);
         byTransaction.computeIfPresent(
@@ -84,6 +91,10 @@ final class PendingOffsets {
 
     boolean contains(OffsetKey key) {
         return byKey.containsKey(key);
+    }
+
+    Set<String> topicsOf(String group) {
+        return topics.of(group);
     }
 
     Set<Long> transactions() {

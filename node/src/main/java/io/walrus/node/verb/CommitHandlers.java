@@ -10,6 +10,7 @@ import io.walrus.node.commit.CommittedOffset;
 import io.walrus.node.commit.CommittedOffsets;
 import io.walrus.node.commit.KafkaGroup;
 import io.walrus.node.commit.KafkaGroupSettings;
+import io.walrus.node.commit.StoredOffsets;
 import io.walrus.node.plane.KafkaGroupCodecs;
 import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
@@ -130,13 +131,13 @@ final class CommitHandlers {
                     own,
                     request,
                     KafkaGroupCodecs.CONFIGS,
-                    index ->
-                            offsets.stored(index)
-                                    .thenCompose(
-                                            stored ->
-                                                    KafkaGroupSettings.apply(
-                                                            configs, stored, metadata)));
+                    index -> offsets.stored(index).thenCompose(stored -> apply(configs, stored)));
         }
+    }
+
+    private CompletionStage<KafkaGroupSettings> apply(
+            KafkaCommand.KafkaConfigs configs, StoredOffsets stored) {
+        return KafkaGroupSettings.apply(configs, stored, offsets.reports(), metadata);
     }
 
     /**

@@ -7,11 +7,11 @@ package io.walrus.node.kafka.api;
  * <p>Any token may describe the cluster, its brokers and its quorum. ElectLeaders requires the
  * {@code admin} right on all topics.
  *
- * <p>A token needs the {@code read} right on a topic to commit its offsets, and to subscribe to it
- * with {@code group.protocol=consumer}. Tokens have no rights on groups, so the rights on a group
- * follow from the topics in which it has committed offsets:
+ * <p>A token needs the {@code read} right on a topic to commit its offsets, and to subscribe to it.
+ * Tokens have no rights on groups, so a token needs its right on all topics of a group: those to
+ * which its members subscribe, and those in which it has committed or pending offsets.
  *
- * <p>Any valid token may use a group that has no offsets. Deleting a group's offsets in one topic
+ * <p>Any valid token may use a group that has no topics. Deleting a group's offsets in one topic
  * needs the admin right on that topic only. ListConfigResources needs the admin right on every
  * topic.
  */

@@ -8,6 +8,7 @@ import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.ErrorCode;
@@ -52,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Coordinators implements AutoCloseable {
 
-    private static final System.Logger LOG = System.getLogger(Coordinators.class.getName());
+    private static final System.Logger LOG = EscapingLogger.named(Coordinators.class.getName());
 
     static final int GROUP_ID_LENGTH_MAX = 255;
 
@@ -92,14 +93,9 @@ final class Coordinators implements AutoCloseable {
         this.outcomes = outcomes;
         this.settings = settings;
         this.thread = thread;
+        offsets.reports().describeWith(stored -> read(stored, GroupDescriptions::of));
         offsets.reports()
-                .describeWith(
-                        stored ->
-                                run(
-                                        stored,
-                                        shard ->
-                                                CompletableFuture.completedStage(
-                                                        GroupDescriptions.of(shard))));
+                .findTopicsWith((stored, group) -> read(stored, shard -> shard.topicsOf(group)));
         // Sessions and offsets must expire even if no client asks for their groups.
         offsets.whenLoaded(
                 stored -> {
@@ -114,7 +110,7 @@ final class Coordinators implements AutoCloseable {
      * this node cannot answer for the group, or if the client may not use it.
      *
      * @param api names the request in the health check, if it keeps failing
-     * @param mayUse must accept every topic in which the group has committed offsets
+     * @param mayUse must accept all {@linkplain Shard#topicsOf topics} of the group
      */
     <T> CompletionStage<T> run(
             ApiKeys api,
@@ -143,7 +139,7 @@ final class Coordinators implements AutoCloseable {
 
     static GroupAuthorizationException forbidden(String group) {
         return new GroupAuthorizationException(
-                "this token lacks the right for a topic in which group %s has committed offsets; use another token or group id"
+                "this token lacks the right for a topic that group %s reads or has offsets in; use another token or group id"
                         .formatted(group));
     }
 
@@ -222,6 +218,10 @@ final class Coordinators implements AutoCloseable {
         return CompletableFuture.supplyAsync(() -> work.apply(shardOf(stored)), thread)
                 .thenCompose(result -> result)
                 .whenComplete((result, failure) -> logUnexpected(failure));
+    }
+
+    private <T> CompletionStage<T> read(StoredOffsets stored, Function<Shard, T> query) {
+        return run(stored, query.andThen(CompletableFuture::completedStage));
     }
 
     private Shard shardOf(StoredOffsets stored) {

@@ -56,16 +56,24 @@ final class MemberApis {
         }
         long bytes = sizeOf(request) + (long) ITEM_BYTES * data.protocols().size();
         requireRoom(shard, request, bytes, data.memberId().isEmpty());
+        List<String> topics = Subscriptions.requestedBy(data);
+        if (!topics.stream().allMatch(request.rights()::mayRead)) {
+            // Clients do not expect TOPIC_AUTHORIZATION_FAILED here.
+            throw Coordinators.forbidden(data.groupId());
+        }
         CompletionStage<JoinGroupResponseData> joined =
                 shard.await(
                         response ->
                                 shard.kafka().classicGroupJoin(request.context(), data, response));
         return shard.memory()
-                .reserve(bytes, joined)
+                .reserve(
+                        bytes + (long) ITEM_BYTES * topics.size(),
+                        shard.subscriptions().during(data.groupId(), topics, joined))
                 .thenApply(
                         response -> {
                             if (response.errorCode() == Errors.NONE.code()) {
                                 shard.memory().joined(data.groupId(), response.memberId(), bytes);
+                                shard.subscriptions().joined(data, response);
                             }
                             return response;
                         });

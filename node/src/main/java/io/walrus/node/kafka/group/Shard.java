@@ -8,6 +8,7 @@ import io.walrus.node.kafka.api.KafkaTransactions;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.InTransaction;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TransactionalProducer;
@@ -38,7 +39,7 @@ final class Shard {
     /** Makes Kafka's coordinator read its latest state. */
     static final long LATEST = Long.MAX_VALUE;
 
-    private static final System.Logger LOG = System.getLogger(Shard.class.getName());
+    private static final System.Logger LOG = EscapingLogger.named(Shard.class.getName());
 
     private static final long NO_PRODUCER_ID = -1;
     private static final short NO_PRODUCER_EPOCH = -1;
@@ -56,6 +57,7 @@ final class Shard {
     private final ShardTasks tasks;
     private final GroupCoordinatorShard kafka;
     private final ShardMemory memory;
+    private final Subscriptions subscriptions = new Subscriptions();
     private final IdentityHashMap<CompletableFuture<?>, Boolean> waiting = new IdentityHashMap<>();
     private TopicImage image;
     private boolean isUnloaded;
@@ -173,9 +175,23 @@ final class Shard {
         return image;
     }
 
-    /** Returns whether {@code mayUse} accepts every topic in which a group has offsets. */
+    Subscriptions subscriptions() {
+        return subscriptions;
+    }
+
+    /**
+     * Returns the topics that determine the rights on a group, for every API: those to which its
+     * members subscribe, and those in which it has committed or pending offsets.
+     */
+    Set<String> topicsOf(String group) {
+        Set<String> topics = offsets.state().topicsOf(group);
+        topics.addAll(subscriptions.of(group));
+        return topics;
+    }
+
+    /** Returns whether {@code mayUse} accepts all {@linkplain #topicsOf topics} of a group. */
     boolean allows(String group, Predicate<String> mayUse) {
-        return offsets.state().topicsOf(group).stream().allMatch(mayUse);
+        return topicsOf(group).stream().allMatch(mayUse);
     }
 
     /**
@@ -263,6 +279,8 @@ final class Shard {
                     result.records().stream().map(KafkaRecords::toStored).toList();
             if (result.replayRecords()) {
                 result.records().forEach(this::replay);
+            } else {
+                result.records().forEach(subscriptions::follow);
             }
             return offsets.write(change);
         } catch (RuntimeException failure) {
@@ -276,6 +294,7 @@ final class Shard {
     /** The offset in the log matters only for pending offsets. */
     private void replay(CoordinatorRecord record) {
         kafka.replay(0, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, record);
+        subscriptions.follow(record);
     }
 
     /** Runs a JoinGroup or SyncGroup, whose response may wait for the other members. */

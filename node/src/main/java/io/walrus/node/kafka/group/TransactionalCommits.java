@@ -108,6 +108,7 @@ final class TransactionalCommits {
     private CompletionStage<TxnOffsetCommitResponseData> commit(
             Shard shard, KafkaRequest request, InTransaction.Enlisted enlisted) {
         var data = request.data(TxnOffsetCommitRequestData.class);
+        requireRights(shard, request, data);
         // For a producer outside any group, Kafka would only create a group that nothing accounts
         // for.
         if (data.generationId() >= 0 || shard.stored().contains(data.groupId())) {
@@ -140,6 +141,24 @@ final class TransactionalCommits {
                 ? CompletableFuture.completedStage(response.build().data())
                 : store(shard, request, enlisted, accepted)
                         .thenApply(stored -> response.build().data());
+    }
+
+    /**
+     * The group may have changed while the transaction was looked up. Kafka also lets a producer
+     * commit for a running group without naming a member. If that group has no topics, as in Kafka
+     * Connect, the offset would lock out the members that may not read its topic.
+     */
+    private static void requireRights(
+            Shard shard, KafkaRequest request, TxnOffsetCommitRequestData data) {
+        String group = data.groupId();
+        boolean locksMembersOut =
+                data.generationId() < 0
+                        && !request.rights().mayAdministerAll()
+                        && shard.topicsOf(group).isEmpty()
+                        && GroupDescriptions.hasMembers(shard, request.context(), group);
+        if (locksMembersOut || !shard.allows(group, request.rights()::mayRead)) {
+            throw Coordinators.forbidden(group);
+        }
     }
 
     /**

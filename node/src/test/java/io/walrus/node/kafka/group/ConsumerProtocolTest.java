@@ -153,7 +153,7 @@ final class ConsumerProtocolTest {
                 .containsExactlyInAnyOrder(0, 1);
     }
 
-    private static ConsumerGroupHeartbeatRequestData join(String member) {
+    static ConsumerGroupHeartbeatRequestData join(String member) {
         return new ConsumerGroupHeartbeatRequestData()
                 .setGroupId(GROUP)
                 .setMemberId(member)

@@ -170,7 +170,7 @@ final class TransactionalCommitsTest {
         assertThat(send(request(2, "payments", accepted, 1))).isEqualTo(Errors.NONE);
     }
 
-    private static TxnOffsetCommitRequestData request(
+    static TxnOffsetCommitRequestData request(
             long transaction, String topic, int index, long offset) {
         var partition =
                 new TxnOffsetCommitRequestPartition()
