@@ -4,6 +4,7 @@ import static io.walrus.it.simulation.Script.TOPIC;
 import static org.apache.kafka.common.protocol.Errors.NONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -74,6 +75,26 @@ final class ScriptedRestoredProducersTest {
                 });
     }
 
+    @Test
+    void newKafkaProducerDoesNotPassItsRefusedFirstBatch() {
+        run(
+                (script, ports) -> {
+                    script.append(List.of("old"));
+                    script.backUp(dir);
+                    script.deleteAndRestore(dir);
+                    script.compact();
+                    time.runFor(200);
+                    KafkaLink link = ports.connect(1);
+                    TopicRecord keyless = TopicRecord.of(Buffer.buffer("0"));
+                    assertThat(produce(script, ports, link, keyless, 0))
+                            .isEqualTo(Errors.INVALID_RECORD);
+
+                    assertThat(produce(script, ports, link, recordOf(1), 1))
+                            .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+                    assertThat(produce(script, ports, link, recordOf(0), 0)).isEqualTo(NONE);
+                });
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void transactionalProducerAbortsWhatWasInterruptedAndContinues(boolean isVersion2) {
@@ -124,13 +145,18 @@ final class ScriptedRestoredProducersTest {
         assertThat(producer.produce(value, version)).isEqualTo(NONE);
     }
 
+    private static Errors produce(
+            Script script, KafkaPorts ports, KafkaLink link, TopicRecord record, int sequence) {
+        var partition = new KafkaPartition(new RecordClients(script.clients, TOPIC, 0), ports);
+        var batch = new RecordProducer.Batch(record);
+        var numbers = new KafkaWriter.Numbers(7, 0, sequence);
+        var sent = new KafkaWriter(partition).send(link, batch, numbers);
+        return Errors.forCode(script.clients.await(sent).errorCode());
+    }
+
     /** Returns false if the record is out of order. */
     private static boolean produce(Script script, KafkaPorts ports, int sequence) {
-        var partition = new KafkaPartition(new RecordClients(script.clients, TOPIC, 0), ports);
-        var batch = new RecordProducer.Batch(recordOf(sequence));
-        var numbers = new KafkaWriter.Numbers(7, 0, sequence);
-        var sent = new KafkaWriter(partition).send(ports.connect(1), batch, numbers);
-        Errors error = Errors.forCode(script.clients.await(sent).errorCode());
+        Errors error = produce(script, ports, ports.connect(1), recordOf(sequence), sequence);
         assertThat(error).isIn(NONE, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
         return error == NONE;
     }
