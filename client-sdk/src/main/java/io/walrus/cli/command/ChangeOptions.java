@@ -4,6 +4,7 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.Confirmation;
 import io.walrus.cli.output.ExitCode;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
@@ -49,6 +50,11 @@ public final class ChangeOptions {
 
     /** Prints the warnings, fails if the user declines, and returns false for a dry run. */
     public boolean allows(WalrusCommand root, List<Preview> previews) {
+        Optional<String> failure =
+                previews.stream().flatMap(one -> one.failure().stream()).findFirst();
+        if (isDryRun && failure.isPresent()) {
+            throw new CliFailure(ExitCode.REFUSED, failure.get());
+        }
         warn(root, previews.stream().flatMap(Preview::warnings));
         if (isDryRun && previews.stream().anyMatch(Preview::isFromEarlierRelease)) {
             root.note(

@@ -1,9 +1,11 @@
 package io.walrus.cli.command;
 
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicStates;
+import io.walrus.client.WalrusClientException;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
@@ -15,6 +17,8 @@ import io.walrus.text.ByteSize;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -28,13 +32,22 @@ public record Preview(String topic, JsonObject json) {
     /** It repeats what the user has asked for, so it matters only if entries are removed now. */
     private static final String RETAINED_ENTRIES = "retained_entries";
 
+    /** The change itself would get these too, since it needs the same right. */
+    private static final Set<ErrorCode> FINAL_ERRORS =
+            Set.of(
+                    ErrorCode.BAD_REQUEST,
+                    ErrorCode.BAD_TOPIC,
+                    ErrorCode.NO_TOPIC,
+                    ErrorCode.UNAUTHORIZED,
+                    ErrorCode.FORBIDDEN);
+
     public static Preview of(ServerConnection connection, Command.OnTopic change) {
         return of(connection, change.topic(), List.of(change));
     }
 
     public static Preview of(ServerConnection connection, String topic, List<Command> changes) {
         var question = new PreviewCommand(topic, changes);
-        return in(connection, question, connection.ask(question));
+        return in(connection, question, ServerConnection.await(ask(connection, question)));
     }
 
     /** Previews a change of the cluster's defaults for every topic that still exists. */
@@ -46,26 +59,45 @@ public record Preview(String topic, JsonObject json) {
     public static List<Preview> ofEach(
             ServerConnection connection, List<String> names, Function<String, Command> change) {
         var previews = new ArrayList<Preview>();
+        // After one failure, every further question might wait for its timeout.
+        var failure = new AtomicReference<Reply>();
         TopicStates.pipelined(
                 names.stream()
                         .map(name -> new PreviewCommand(name, List.of(change.apply(name))))
                         .toList(),
-                connection.client()::send,
+                question ->
+                        failure.get() == null
+                                ? ask(connection, question)
+                                : Future.succeededFuture(failure.get()),
                 (question, reply) -> {
                     if (!isRefused(reply, ErrorCode.NO_TOPIC)
                             && !isRefused(reply, ErrorCode.NO_GROUP)) {
-                        previews.add(in(connection, question, reply));
+                        Preview preview = in(connection, question, reply);
+                        previews.add(preview);
+                        preview.failure().ifPresent(why -> failure.set(reply));
                     }
                 });
         return previews;
     }
 
-    /** Whether the node is recent enough to protect the keys of a compacted topic by itself. */
+    /** Whether the node is recent enough to protect the keys of a compacted topic . */
     public static boolean isSupported(ServerConnection connection, String topic) {
         return !isRefused(
                 connection.ask(
                         new PreviewCommand(topic, List.of(new RecordCommand.Partitions(topic, 1)))),
                 ErrorCode.NO_COMMAND);
+    }
+
+    private static Future<Reply> ask(ServerConnection connection, PreviewCommand question) {
+        return connection.client().send(question).recover(Preview::unlessTimedOut);
+    }
+
+    private static Future<Reply> unlessTimedOut(Throwable failure) {
+        return failure instanceof WalrusClientException failed
+                        && failed.kind() == WalrusClientException.Kind.TIMED_OUT
+                ? Future.succeededFuture(
+                        new Reply.Err(ErrorCode.BUSY, "the node did not answer in time"))
+                : Future.failedFuture(failure);
     }
 
     private static boolean isRefused(Reply reply, ErrorCode code) {
@@ -77,7 +109,11 @@ public record Preview(String topic, JsonObject json) {
             return ofEarlierRelease(connection, question);
         }
         if (reply instanceof Reply.Err err) {
-            throw ServerConnection.refused(err);
+            if (FINAL_ERRORS.contains(err.code())) {
+                throw ServerConnection.refused(err);
+            }
+            return new Preview(
+                    question.topic(), JsonObject.of("complete", false, "failure", err.message()));
         }
         return new Preview(question.topic(), ServerConnection.json((Reply.Json) reply));
     }
@@ -162,7 +198,16 @@ public record Preview(String topic, JsonObject json) {
         return entries() == 0 ? List.of(compaction) : List.of(removal, compaction);
     }
 
+    /** Says why the node gave no preview. The change may succeed all the same. */
+    Optional<String> failure() {
+        return Optional.ofNullable(json.getString("failure"))
+                .map(why -> "the consequences of this change are unknown: " + why);
+    }
+
     Stream<String> warnings() {
+        if (failure().isPresent()) {
+            return failure().stream();
+        }
         String unknown =
                 "%s, so it is unknown how many entries this removes from %s"
                         .formatted(

@@ -77,11 +77,11 @@ public final class FastPathCall {
             if (socket == null) {
                 return OptionalInt.empty();
             }
-            byte[] answer = answerOn(socket, request);
+            byte[] answer = answerOn(socket, request, REPLY_NANOS);
             OptionalInt partitions =
                     request.verb() == Verb.APPENDR ? partitionsIn(answer) : OptionalInt.empty();
             if (partitions.isPresent()) {
-                answer = answerOn(socket, request.routed(partitions.getAsInt()));
+                answer = answerOn(socket, request.routed(partitions.getAsInt()), REPLY_NANOS);
             }
             if (request.verb() == Verb.STATE
                     && new String(answer, US_ASCII).contains("\"partition_states\"")) {
@@ -108,12 +108,9 @@ public final class FastPathCall {
     /** The entry is already stored, so a failure here is no error. */
     private boolean isCompacted(Socket socket) {
         try {
-            return KeyWarning.appliesTo(
-                    new String(
-                            answerOn(
-                                    socket,
-                                    request.stateOf(KeyWarning.partitionOf(request.topic()))),
-                            US_ASCII));
+            FastPathRequest state = request.stateOf(KeyWarning.partitionOf(request.topic()));
+            byte[] reply = answerOn(socket, state, KeyWarning.WAIT_MILLIS_MAX * NANOS_PER_MILLI);
+            return KeyWarning.appliesTo(new String(reply, US_ASCII));
         } catch (CliFailure unanswered) {
             return false;
         }
@@ -139,8 +136,8 @@ public final class FastPathCall {
                 : OptionalInt.empty();
     }
 
-    private byte[] answerOn(Socket socket, FastPathRequest sent) {
-        long deadlineNanos = nanoClock.getAsLong() + REPLY_NANOS;
+    private byte[] answerOn(Socket socket, FastPathRequest sent, long nanosMax) {
+        long deadlineNanos = nanoClock.getAsLong() + nanosMax;
         try {
             socket.getOutputStream().write(sent.frame());
             byte[] head = read(socket, LENGTH_BYTES, deadlineNanos);

@@ -4,9 +4,13 @@ import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import java.util.concurrent.TimeUnit;
 
 /** Warns that a compacted topic treats an entry as having no key. */
 public final class KeyWarning {
+
+    /** How long a command that has done its work waits to find out whether it should warn. */
+    public static final long WAIT_MILLIS_MAX = 1_000;
 
     private KeyWarning() {}
 
@@ -20,6 +24,7 @@ public final class KeyWarning {
                         connection
                                 .client()
                                 .send(new Command.State(partitionOf(name)))
+                                .timeout(WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS)
                                 .otherwiseEmpty());
         if (reply instanceof Reply.Json state && appliesTo(state.text())) {
             root.note(text(name));

@@ -80,9 +80,10 @@ public final class TopicRetentionCommand implements Runnable {
         var change = new Command.Keep(partitions.name(), own);
         Preview preview = Preview.of(connection, change);
         Retention rule =
-                preview.isFromEarlierRelease()
-                        ? own.orElseGet(() -> RetentionText.clusterRule(connection))
-                        : RetentionText.ruleIn(preview.json());
+                preview.json().containsKey("retention")
+                                || (own.isEmpty() && Preview.isCompacted(partitions.state()))
+                        ? RetentionText.ruleIn(preview.json())
+                        : own.orElseGet(() -> RetentionText.clusterRule(connection));
         if (review.allows(root, preview)) {
             connection.call(change);
             boolean isOwn = own.isPresent() || Preview.isCompacted(partitions.state());

@@ -7,6 +7,7 @@ import io.walrus.cli.CliRun;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,20 @@ class ReplicasCommandsTest extends CliAtServer {
         assertThat(changesReceived())
                 .containsExactly(
                         new Command.Replicas("orders", 0), new Command.Replicas("orders", 0));
+    }
+
+    @Test
+    void failedPreviewStopsOnlyADryRun() {
+        useServer(
+                request ->
+                        request instanceof PreviewCommand
+                                ? new Reply.Err(ErrorCode.INTERNAL, "broken")
+                                : Reply.ok());
+
+        assertThat(run("topic", "replicas", "orders", "1", "--dry-run").exitCode()).isOne();
+        assertThat(run("topic", "replicas", "orders", "1").err())
+                .contains("are unknown: broken", "OK");
+        assertThat(changesReceived()).hasSize(1);
     }
 
     @Test

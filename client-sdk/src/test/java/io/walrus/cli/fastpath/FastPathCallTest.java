@@ -12,6 +12,7 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.fuzz.Corpus;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.MalformedReplyException;
@@ -87,6 +88,21 @@ class FastPathCallTest extends CliAtServer {
                         (conversation, request) ->
                                 conversation.raw(
                                         Buffer.buffer("HTTP/1.1 400 Bad Request\r\n\r\n")));
+        alike("put", "t", "x");
+    }
+
+    @Test
+    void storedEntrySucceedsAlthoughTheCheckForCompactionGetsNoAnswer() {
+        server =
+                ScriptedServer.start(
+                        vertx,
+                        (conversation, request) -> {
+                            if (request instanceof Command.Put) {
+                                conversation.reply(Reply.ok());
+                            }
+                        });
+
+        assertThat(run("put", "t", "x").err()).isEqualTo("OK\n");
         alike("put", "t", "x");
     }
 

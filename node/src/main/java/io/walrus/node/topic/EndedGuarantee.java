@@ -184,7 +184,7 @@ public record EndedGuarantee(Kind kind, String message) {
 
     /** Returns what ends when a topic grows to this many partitions. */
     public static List<EndedGuarantee> ofPartitions(TopicMetadata topic, int count) {
-        if (count <= topic.partitions()) {
+        if (count <= topic.partitions() || topic.isInternal()) {
             return List.of();
         }
         String moved =
@@ -271,10 +271,22 @@ public record EndedGuarantee(Kind kind, String message) {
     }
 
     /** Call this before the proposal, which may take effect although its outcome stays unknown. */
-    public static void log(List<EndedGuarantee> ended) {
+    static void log(List<EndedGuarantee> ended) {
+        log(System.Logger.Level.WARNING, ended);
+    }
+
+    /**
+     * A plain trim or deletion is routine for clients such as Kafka Streams, and so is no warning.
+     */
+    public static void logRemoval(List<EndedGuarantee> ended) {
+        boolean isPlain = ended.stream().allMatch(one -> one.kind() == Kind.RETAINED_ENTRIES);
+        log(isPlain ? System.Logger.Level.INFO : System.Logger.Level.WARNING, ended);
+    }
+
+    private static void log(System.Logger.Level level, List<EndedGuarantee> ended) {
         if (!ended.isEmpty()) {
             LOG.log(
-                    System.Logger.Level.INFO,
+                    level,
                     "A client has requested a change: {0}{1}",
                     ended.stream()
                             .limit(LOGGED_MAX)

@@ -200,7 +200,7 @@ public final class TopicChanges {
 
     /** Deletes this topic, and not a later one of the same name. */
     public Future<Void> delete(TopicMetadata topic) {
-        EndedGuarantee.log(EndedGuarantee.ofDeletion(topic));
+        EndedGuarantee.logRemoval(EndedGuarantee.ofDeletion(topic));
         return Refusals.applied(
                         metadata.propose(new MetadataCommand.DeleteTopic(topic.name(), topic.id())),
                         "the topic may have been deleted; check with 'walrus topic list'")

@@ -89,7 +89,7 @@ final class RetentionHandlers {
     }
 
     private Future<Void> trimAt(TopicMetadata topic, TrimPoint start) {
-        EndedGuarantee.log(EndedGuarantee.ofTrim(metadata.view(), topic, start.offset()));
+        EndedGuarantee.logRemoval(EndedGuarantee.ofTrim(metadata.view(), topic, start.offset()));
         return Refusals.appliedNewFeature(
                         Upgrades.propose(
                                 metadata,

@@ -16,6 +16,7 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.spi.KafkaOptions;
 import io.walrus.node.storage.SegmentLimits;
+import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.topic.SettingsChange;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,7 +86,7 @@ final class TopicConfigs {
     /** The configs from which the retention rule is derived. */
     static final Set<String> OF_RETENTION = Set.of(CLEANUP_POLICY, RETENTION_MS, RETENTION_BYTES);
 
-    private static final System.Logger LOG = System.getLogger(TopicConfigs.class.getName());
+    private static final System.Logger LOG = EscapingLogger.named(TopicConfigs.class.getName());
 
     private static final String OWN_CODEC =
             "Walrus compresses sealed segments with zstd, at its own level";

@@ -4,8 +4,12 @@ import static io.walrus.node.kafka.KafkaCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.walrus.client.TopicOptions;
 import io.walrus.node.kafka.KafkaCluster;
+import io.walrus.node.topic.EndedGuarantee;
 import io.walrus.protocol.Retention;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,6 +66,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.slf4j.LoggerFactory;
 
 /** Kafka's admin client against three nodes. */
 class AdminApisTest {
@@ -321,6 +326,28 @@ class AdminApisTest {
         } finally {
             await(CLUSTER.walrus().setClusterRetention(Retention.EVERYTHING));
         }
+    }
+
+    @Test
+    void destructiveChangeIsLogged() throws Exception {
+        create("logged", Map.of()).get();
+        var lines = new ListAppender<ILoggingEvent>();
+        var logger = (Logger) LoggerFactory.getLogger(EndedGuarantee.class);
+        lines.start();
+
+        logger.addAppender(lines);
+        try {
+            alter("logged", edit(OpType.SET, "retention.ms", "60000")).get();
+        } finally {
+            logger.detachAppender(lines);
+        }
+
+        assertThat(lines.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .anyMatch(
+                        line ->
+                                line.endsWith(
+                                        "logged will permanently remove entries older than 1m"));
     }
 
     @Test
