@@ -177,7 +177,7 @@ final class ScriptedKafkaProducerTest {
     }
 
     @Test
-    void onlyLibrdkafkaIsDisconnectedWhenItFallsSilentAfterAddingOffsets() {
+    void librdkafkaThatIsSilentAfterAddingOffsetsIsDisconnectedOnlyAfterAnOutage() {
         run(
                 (script, ports, producer) -> {
                     var requests = producer.requests();
@@ -192,6 +192,10 @@ final class ScriptedKafkaProducerTest {
                             requests.addPartitions(TOPIC, List.of(0)));
                     send(script, other, requests.addOffsets());
 
+                    time.runFor(7_000);
+                    assertThat(silent.isOpen()).isTrue();
+                    send(script, silent, requests.addPartitions(TOPIC, List.of(0)));
+                    script.cluster.machine(4).kill();
                     time.runFor(4_000);
                     assertThat(silent.isOpen()).isTrue();
                     time.runFor(3_000);

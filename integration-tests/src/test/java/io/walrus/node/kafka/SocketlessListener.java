@@ -69,6 +69,7 @@ public final class SocketlessListener {
 
         private void keepCheckingTime() {
             if (!isClosed) {
+                shared.outages().observe();
                 connection.checkTime();
                 shared.clock().schedule(KafkaConnection.STALL_MILLIS / 2, this::keepCheckingTime);
             }

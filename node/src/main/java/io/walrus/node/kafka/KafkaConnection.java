@@ -43,10 +43,10 @@ final class KafkaConnection implements FrameReader.Owner {
     private static final long LINGER_MILLIS = 100;
 
     /**
-     * After this much silence, a librdkafka producer that is sending offsets is disconnected. If
-     * its group's coordinator has left the list of brokers, it ignores its timeout, and looks for
-     * the new one only when one of its connections opens or closes. A producer that was merely slow
-     * reconnects, and keeps its transaction.
+     * After an outage and this much silence, a librdkafka producer that is sending offsets is
+     * disconnected. If its group's coordinator has left the list of brokers, it ignores its
+     * timeout, and looks for the new one only when one of its connections opens or closes. A
+     * producer that was merely slow reconnects, and keeps its transaction.
      */
     private static final long OFFSETS_SILENCE_MILLIS = 5_000;
 
@@ -367,7 +367,8 @@ final class KafkaConnection implements FrameReader.Owner {
             abort();
         } else if (runner.isLibrdkafkaSendingOffsets()
                 && isIdle()
-                && isOver(activeNanos, OFFSETS_SILENCE_MILLIS, now)) {
+                && isOver(activeNanos, OFFSETS_SILENCE_MILLIS, now)
+                && shared.outages().isCurrentOrRecent()) {
             abort();
         }
     }

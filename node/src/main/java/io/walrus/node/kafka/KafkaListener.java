@@ -126,7 +126,11 @@ public final class KafkaListener implements KafkaFrontEnd {
                         node.access(),
                         node.connections(),
                         node.scheduler(),
-                        new ConnectionLog(node.scheduler()::nanoTime));
+                        new ConnectionLog(node.scheduler()::nanoTime),
+                        new Outages(
+                                () -> node.metadata().view().nodes().keySet(),
+                                node.liveNodes(),
+                                node.scheduler()::nanoTime));
         shared = opened;
         return opened;
     }

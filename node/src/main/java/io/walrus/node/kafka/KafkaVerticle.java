@@ -31,7 +31,8 @@ final class KafkaVerticle extends VerticleBase {
             Supplier<AccessRules> access,
             ConnectionCounts counts,
             Scheduler clock,
-            ConnectionLog log) {}
+            ConnectionLog log,
+            Outages outages) {}
 
     private static final long CHECKS_PER_LIMIT = 4;
 
@@ -85,10 +86,7 @@ final class KafkaVerticle extends VerticleBase {
                         task -> context.runOnContext(turn -> task.run()),
                         shared);
         if (connections.isEmpty()) {
-            checkTimer =
-                    vertx.setPeriodic(
-                            checkMillis(),
-                            tick -> List.copyOf(connections).forEach(KafkaConnection::checkTime));
+            checkTimer = vertx.setPeriodic(checkMillis(), tick -> checkTime());
         }
         connections.add(connection);
         socket.exceptionHandler(
@@ -111,6 +109,11 @@ final class KafkaVerticle extends VerticleBase {
                     "this node has reached its limit of %d connections (option connectionsMax)"
                             .formatted(shared.options().connectionsMax()));
         }
+    }
+
+    private void checkTime() {
+        shared.outages().observe();
+        List.copyOf(connections).forEach(KafkaConnection::checkTime);
     }
 
     private void onHandshakeFailure(Throwable failure) {

@@ -32,6 +32,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -533,7 +534,8 @@ class KafkaConnectionTest {
                                 () -> rules,
                                 counts,
                                 clock,
-                                new ConnectionLog(clock::nanoTime)),
+                                new ConnectionLog(clock::nanoTime),
+                                new Outages(Set::of, Set::of, clock::nanoTime)),
                         0,
                         null);
         KafkaCluster.await(vertx.deployVerticle(verticle));
