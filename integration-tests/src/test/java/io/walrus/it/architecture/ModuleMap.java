@@ -84,9 +84,9 @@ final class ModuleMap {
             node.wait               : metadata node.peer node.task protocol
             node                    : metadata metadata.raft metadata.raft.classpath node.logging node.options wal
             node.junit              : client node
-            node.read               : metadata metadata.lease node.peer node.segment node.storage protocol
+            node.read               : metadata metadata.lease node.peer node.segment node.storage node.task protocol
             node.replica            : metadata metadata.lease node.peer node.segment node.storage node.task protocol wal
-            node.retention          : metadata metadata.lease node.peer node.segment node.storage node.task protocol
+            node.retention          : metadata metadata.lease node.peer node.read node.segment node.storage node.task protocol
             node.compaction         : metadata metadata.lease node.read node.replica node.retention node.segment node.storage node.task protocol
             node.topic              : metadata node.replica node.retention node.segment node.storage node.task node.upgrade protocol text
             node.participant        : metadata node.segment node.storage node.task protocol

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Retention;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
 import java.util.Collections;
@@ -20,6 +23,9 @@ import org.junit.jupiter.api.Test;
 
 /** Counts, searches and retention in a topic whose offsets include markers and aborted records. */
 final class ScriptedMarkersTest {
+
+    private static final Command KEEP_UNREAD =
+            new Command.Keep(TOPIC, Optional.of(new Retention(0, 0, 0, true)));
 
     @Test
     void everyNodeCountsOnlyEntries() {
@@ -105,6 +111,66 @@ final class ScriptedMarkersTest {
                 });
     }
 
+    @Test
+    void retentionRemovesASegmentWhoseReadersHaveOnlyAMarkerLeft() {
+        run(
+                script -> {
+                    Clients clients = script.clients;
+                    var kafka = new KafkaPorts(script.cluster);
+                    fill(script);
+                    clients.insist(new Command.Commit(TOPIC, "named", 2, 1));
+                    clients.insist(new Command.Skip(TOPIC, 2, 2));
+                    clients.insist(new GroupCommand.Set(TOPIC, "g", 2, 2, 0, "dead"));
+                    clients.insist(KEEP_UNREAD);
+                    clients.insist(new Command.Roll(TOPIC));
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    script.cluster.time.runFor(15_000);
+                    assertThat(script.topic().startOffset()).as("c is unread").isEqualTo(4);
+
+                    clients.insist(new Command.Commit(TOPIC, "named", 2, 2));
+                    script.cluster.time.runFor(15_000);
+                    assertThat(script.topic().startOffset()).isEqualTo(7);
+
+                    script.append(List.of("d"));
+                    assertThat(
+                                    PlacedRead.missedIn(
+                                            (Reply.Batch)
+                                                    clients.insist(
+                                                            new PlacedRead(TOPIC, 2, 2, 100))))
+                            .isZero();
+                    assertThat(
+                                    json(clients.insist(new GroupCommand.State(TOPIC, "g")))
+                                            .getLong("missed"))
+                            .isZero();
+                    assertThat(
+                                    json(clients.insist(new RecordCommand.OffsetOf(TOPIC, 2, 2)))
+                                            .getLong("offset"))
+                            .isEqualTo(6);
+                    assertThat(clients.insist(new RecordCommand.Locate(TOPIC, 6)))
+                            .isEqualTo(new Reply.Place(3, 0));
+                    KafkaLink link = kafka.connect(script.replicas().get(0).id);
+                    assertThat(ScriptedHolesTest.fetch(script, link, TOPIC, 6, 1_000))
+                            .extracting(batch -> batch.baseOffset())
+                            .containsExactly(7L);
+                    assertThat(ScriptedHolesTest.fetch(script, link, TOPIC, 5, 1_000)).isEmpty();
+                });
+    }
+
+    @Test
+    void compactionDoesNotWaitForAReaderThatHasOnlyAMarkerLeft() {
+        run(
+                script -> {
+                    fill(script);
+                    script.clients.insist(new Command.Commit(TOPIC, "named", 2, 2));
+                    script.compact();
+                    script.clients.insist(KEEP_UNREAD);
+                    script.cluster.time.runFor(15_000);
+
+                    assertThat(script.topic().compaction().orElseThrow().cleanedOffset())
+                            .isEqualTo(7);
+                });
+    }
+
     private static void run(Consumer<Script> steps) {
         Script.run(
                 new Timeline(1, Optional.empty()),
@@ -150,6 +216,10 @@ final class ScriptedMarkersTest {
                         script.clients
                                 .connect(node)
                                 .send(new RecordCommand.Count(TOPIC, from, to)));
+        return json(reply);
+    }
+
+    private static JsonObject json(Reply reply) {
         return new JsonObject(((Reply.Json) reply).text());
     }
 }

@@ -11,6 +11,7 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.node.replica.Throttle;
 import io.walrus.node.retention.DueTopics;
 import io.walrus.node.retention.FutureDates;
+import io.walrus.node.retention.Readers;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.StoredTopic;
@@ -323,8 +324,9 @@ public final class Cleaner {
     private CompletionStage<CompactionPlan> withinReaders(CompactionPlan plan) {
         return plan.facts().rule().unread()
                 ? node.readers()
-                        .positions(plan.facts().topic())
-                        .thenApply(readers -> plan.keepingUnread(readers.values()))
+                        .slowest(plan.facts().topic())
+                        .thenApply(reader -> reader.map(Readers.Slowest::unread))
+                        .thenApply(unread -> plan.keepingUnread(unread.stream().toList()))
                 : CompletableFuture.completedStage(plan);
     }
 

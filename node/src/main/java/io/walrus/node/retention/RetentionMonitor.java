@@ -2,6 +2,7 @@ package io.walrus.node.retention;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RetentionRule;
@@ -87,29 +88,35 @@ public final class RetentionMonitor {
      * Returns what a rule would remove from a topic that this node leads, if nothing were added.
      */
     public CompletionStage<RetentionPlan> preview(TopicMetadata topic, RetentionRule rule) {
-        return facts(topic, rule, sizes.of(topic)).thenApply(RetentionPlan::preview);
+        return slowest(topic, rule)
+                .thenCombine(sizes.of(topic), (reader, known) -> facts(topic, rule, reader, known))
+                .thenApply(RetentionPlan::preview);
     }
 
-    private CompletionStage<RetentionPlan.Facts> facts(
+    private CompletionStage<Optional<Readers.Slowest>> slowest(
+            TopicMetadata topic, RetentionRule rule) {
+        return rule.unread()
+                ? readers.slowest(topic)
+                : CompletableFuture.completedStage(Optional.empty());
+    }
+
+    private RetentionPlan.Facts facts(
             TopicMetadata topic,
             RetentionRule rule,
-            CompletionStage<Map<Integer, SegmentSize>> measured) {
-        CompletionStage<Map<String, CursorPosition>> positions =
-                rule.unread()
-                        ? readers.positions(topic)
-                        : CompletableFuture.completedStage(Map.of());
-        return measured.thenCombine(
-                positions,
-                (known, all) ->
-                        new RetentionPlan.Facts(
-                                metadata.view(),
-                                topic,
-                                rule,
-                                futureDates.corrected(topic, known),
-                                all.values(),
-                                survey.fullDisks(),
-                                survey.clock().isConfirmed() ? survey.clock().earliestMillis() : 0,
-                                survey.clock().latestMillis()));
+            Optional<Readers.Slowest> reader,
+            Map<Integer, SegmentSize> known) {
+        ClusterMetadata view = metadata.view();
+        // Below that level, a reader would take the removed holes for entries that it has missed.
+        boolean removesHoles = view.featureLevel() >= FeatureLevel.SAFEGUARDS;
+        return new RetentionPlan.Facts(
+                view,
+                topic,
+                rule,
+                futureDates.corrected(topic, known),
+                reader.map(one -> removesHoles ? one.unread() : one.position()).stream().toList(),
+                survey.fullDisks(),
+                survey.clock().isConfirmed() ? survey.clock().earliestMillis() : 0,
+                survey.clock().latestMillis());
     }
 
     /** Periodically; joins a pass over the topics that is in progress. */
@@ -222,11 +229,15 @@ public final class RetentionMonitor {
     private CompletionStage<Long> apply(TopicMetadata topic) {
         RetentionRule rule = metadata.view().retentionOf(topic);
         return CompletableFuture.completedStage(rule)
-                .thenCompose(now -> facts(topic, now, measure(topic, now)))
+                .thenCompose(now -> measure(topic, now))
                 .thenCompose(
-                        facts ->
-                                apply(topic, rule, RetentionPlan.of(facts))
-                                        .thenApply(applied -> RetentionPlan.nextCheckMillis(facts)))
+                        known ->
+                                slowest(topic, rule)
+                                        .thenCompose(
+                                                reader ->
+                                                        apply(
+                                                                facts(topic, rule, reader, known),
+                                                                reader)))
                 .exceptionally(
                         failure -> {
                             tell(topic, Refusals.of(failure).message());
@@ -250,8 +261,11 @@ public final class RetentionMonitor {
                         });
     }
 
-    private CompletionStage<Void> apply(
-            TopicMetadata topic, RetentionRule rule, RetentionPlan plan) {
+    private CompletionStage<Long> apply(
+            RetentionPlan.Facts facts, Optional<Readers.Slowest> reader) {
+        TopicMetadata topic = facts.topic();
+        RetentionPlan plan = RetentionPlan.of(facts);
+        long nextMillis = RetentionPlan.nextCheckMillis(facts);
         if (plan.closesOpen()) {
             SegmentMetadata open = topic.lastSegment();
             CompletionStage<Void> sealed = rollover.start(StoredSegment.of(topic, open.number()));
@@ -260,9 +274,12 @@ public final class RetentionMonitor {
             }
         }
         if (!plan.removesAny() || plan.freesFullDisk() && !isRescueDue(topic)) {
-            return CompletableFuture.completedStage(null);
+            return CompletableFuture.completedStage(nextMillis);
         }
-        return remove(topic, rule, plan);
+        return removal.removeBefore(
+                        topic, plan.before(), facts.rule(), reader.map(Readers.Slowest::position))
+                .thenAccept(outcome -> tell(topic, plan, outcome))
+                .thenApply(removed -> nextMillis);
     }
 
     /** Ordinary removals may be freeing the disk at this moment. */
@@ -276,12 +293,6 @@ public final class RetentionMonitor {
             scheduler.schedule(RESCUE_DELAY_MILLIS, rounds::request);
         }
         return due != null && now >= due;
-    }
-
-    private CompletionStage<Void> remove(
-            TopicMetadata topic, RetentionRule rule, RetentionPlan plan) {
-        return removal.removeBefore(topic, plan.before(), rule)
-                .thenAccept(outcome -> tell(topic, plan, outcome));
     }
 
     private void tell(TopicMetadata topic, RetentionPlan plan, Outcome outcome) {

@@ -1,11 +1,14 @@
 package io.walrus.node.retention;
 
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.read.TopicOffsets;
 import io.walrus.node.task.Scheduler;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -37,6 +40,27 @@ public final class SegmentRemoval {
 
     /** The removal is refused if the topic's rule is no longer {@code rule}. */
     CompletionStage<Outcome> removeBefore(TopicMetadata topic, int before, RetentionRule rule) {
+        return removeBefore(topic, before, rule, Optional.empty());
+    }
+
+    /**
+     * Likewise, for a rule that keeps unread entries.
+     *
+     * @param reader the slowest reader, which has at most holes left in those segments
+     */
+    CompletionStage<Outcome> removeBefore(
+            TopicMetadata topic, int before, RetentionRule rule, Optional<CursorPosition> reader) {
+        var removal = new MetadataCommand.RemoveSegments(topic.name(), topic.id(), before, rule);
+        MetadataCommand command =
+                reader.filter(place -> !topic.isBehind(place, before))
+                        .map(
+                                place ->
+                                        Math.max(
+                                                topic.startOffset(),
+                                                TopicOffsets.offsetOf(topic, place).orElse(0)))
+                        .<MetadataCommand>map(
+                                from -> new MetadataCommand.RemoveWithHoles(removal, from))
+                        .orElse(removal);
         var tried = new CompletableFuture<Boolean>();
         Runnable cancel = scheduler.scheduleTimeout(PATIENCE_MILLIS, () -> tried.complete(false));
         var unused =
@@ -46,9 +70,7 @@ public final class SegmentRemoval {
         return tried.thenCompose(
                 inTime -> {
                     cancel.run();
-                    return metadata.propose(
-                            new MetadataCommand.RemoveSegments(
-                                    topic.name(), topic.id(), before, rule));
+                    return metadata.propose(command);
                 });
     }
 }

@@ -63,7 +63,8 @@ class CommittedOffsetsRetentionTest {
                         partition -> CompletableFuture.completedStage(List.of()),
                         partition ->
                                 CompletableFuture.failedStage(
-                                        new IllegalStateException("no leader")));
+                                        new IllegalStateException("no leader")),
+                        (partition, place) -> CompletableFuture.completedStage(place));
 
         assertThatThrownBy(readers.positions(topic).toCompletableFuture()::join)
                 .hasRootCauseMessage("no leader");

@@ -6,6 +6,7 @@ import io.walrus.node.kafka.api.Brokers;
 import io.walrus.node.kafka.api.KafkaRights;
 import io.walrus.node.kafka.api.KafkaTopics;
 import io.walrus.node.plane.FailingRequests;
+import io.walrus.node.read.TopicReads;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.RecordSink.Isolation;
 import io.walrus.protocol.ErrorCode;
@@ -132,6 +133,7 @@ final class PartitionFetch {
                     .read(
                             partition,
                             extent -> {
+                                passRemovedHoles(extent);
                                 requireInRange(extent);
                                 return read(
                                         new FetchReads.Range(
@@ -190,6 +192,22 @@ final class PartitionFetch {
             throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
         }
         return partition;
+    }
+
+    /** A consumer that has missed only holes must not reset its offset, which may skip records. */
+    private void passRemovedHoles(PartitionReads.Extent extent) {
+        TopicMetadata partition = extent.partition();
+        if (records.nextOffset() >= extent.start() || records.bytes() > 0) {
+            return;
+        }
+        if (partition.startOffset() < extent.start() && TopicReads.mayHaveHoles(partition)) {
+            // This node has not seen the removal yet.
+            throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+        }
+        if (partition.afterRemovedHoles(records.nextOffset()) == extent.start()) {
+            records.release();
+            records = reads.emptyAt(extent.start(), records.isolation());
+        }
     }
 
     private void requireInRange(PartitionReads.Extent extent) {

@@ -253,7 +253,12 @@ public final class DataPlaneWiring {
 
         var sizes = new TopicSizes(self, metadata, store, peers);
         var positions = new ReaderPositions(dataPlane, metadata);
-        var readers = new Readers(cursors::position, positions::ofGroups, positions::ofKafkaGroups);
+        var readers =
+                new Readers(
+                        cursors::position,
+                        positions::ofGroups,
+                        positions::ofKafkaGroups,
+                        topicReads::skipHoles);
         this.survey =
                 new NodeSurvey(
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
@@ -298,7 +303,8 @@ public final class DataPlaneWiring {
                                 new Readers(
                                         positions::ofSharedCursor,
                                         positions::ofGroups,
-                                        positions::ofKafkaGroups),
+                                        positions::ofKafkaGroups,
+                                        topicReads::skipHoles),
                                 positions::placesInUse,
                                 appends::checkpointProducers,
                                 load,
