@@ -63,7 +63,10 @@ public record UpgradeStatus(
                             FeatureLevel.RECOVERY,
                             "0.3.0",
                             "compression, compaction, transactions, accepting losses, restoring single topics, and Kafka group configs"),
-                    new Level(FeatureLevel.SAFEGUARDS, "0.4.0", "the formats of version 0.4.0"));
+                    new Level(
+                            FeatureLevel.SAFEGUARDS,
+                            "0.4.0",
+                            "exact detection of transactions that have lost a part"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
         var supported = new TreeMap<Integer, Integer>();

@@ -69,7 +69,7 @@ final class LostParts {
 
     /**
      * Returns the first offset that was reused after a loss. A cursor that passed it would skip
-     * entries that nobody has read.
+     * unread entries.
      */
     static long firstReusedOffset(
             ClusterMetadata view, Unfinished transaction, Participant participant) {
