@@ -95,6 +95,7 @@ final class SetAsideCommandTest {
     }
 
     private void delete() {
+        assertThat(cli("node set-aside delete t --dry-run").rows()).hasSize(2);
         assertThat(cli("node set-aside delete t").failedWith(2)).contains("--yes");
         assertThat(cli("node set-aside delete t --yes").succeeded().err()).contains("Deleted");
         assertThat(cli("node set-aside list").rows()).isEmpty();

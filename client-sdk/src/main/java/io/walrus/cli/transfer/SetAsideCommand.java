@@ -3,12 +3,12 @@ package io.walrus.cli.transfer;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.AtomicFile;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.Confirmation;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
@@ -25,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -184,7 +185,7 @@ public final class SetAsideCommand implements Runnable {
                 if (file.equals("-")) {
                     write(copies, root().streams().out());
                 } else {
-                    writeFile(copies, Path.of(file));
+                    writeFile(copies, root().file(spec.commandLine(), file));
                 }
             } catch (IOException failure) {
                 throw file.equals("-")
@@ -236,11 +237,19 @@ public final class SetAsideCommand implements Runnable {
                 }
                 var place = new Place(copy.segment(), entry.getLong(0));
                 var stored = StoredRecord.decode(entry.slice(Long.BYTES + 1, entry.length()));
-                out.write(EntryLine.of(place, stored, copy.partition()).write().getBytes());
-                out.write('\n');
+                writeLine(EntryLine.of(place, stored, copy.partition()).write().getBytes(), out);
                 exported++;
             }
             return page.nextOffset();
+        }
+
+        private void writeLine(byte[] line, OutputStream out) throws IOException {
+            if (file.equals("-")) {
+                new EntryWriter(root().streams()).write(line, 0);
+            } else {
+                out.write(line);
+                out.write('\n');
+            }
         }
 
         private void report(boolean isCompacted) {
@@ -271,8 +280,7 @@ public final class SetAsideCommand implements Runnable {
         @Parameters(paramLabel = "TOPIC", description = TOPIC)
         private String topic;
 
-        @Option(names = "--yes", description = "Do not ask for confirmation.")
-        private boolean isConfirmed;
+        @Mixin private ChangeOptions change;
 
         @Override
         public void run() {
@@ -282,9 +290,11 @@ public final class SetAsideCommand implements Runnable {
                 return;
             }
             root().writeLine(table(copies));
-            if (!isConfirmed) {
-                confirm();
+            if (change.isDryRun()) {
+                root().note("This was a dry run, so nothing was deleted.");
+                return;
             }
+            confirm();
             for (Copy copy : copies) {
                 connection.call(
                         new LossCommand.DeleteSetAside(
@@ -294,16 +304,15 @@ public final class SetAsideCommand implements Runnable {
         }
 
         private void confirm() {
-            if (!root().streams().inIsTerminal()) {
+            if (!change.isConfirmed() && !change.asks(root())) {
                 throw new CommandLine.ParameterException(
                         spec.commandLine(),
                         "nothing was changed; add --yes to delete these entries permanently");
             }
-            if (!Confirmation.isGiven(
-                    root().streams(),
-                    "This may be the only copy of these entries, and deleting it cannot be undone.")) {
-                throw new CliFailure(ExitCode.REFUSED, "nothing was deleted");
-            }
+            change.confirm(
+                    root(),
+                    Stream.of(
+                            "This may be the only copy of these entries, and deleting it cannot be undone."));
         }
     }
 

@@ -68,7 +68,7 @@ final class ModuleMap {
             cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol text
             cli.ClassArchiveTraining : cli.connection cli.fastpath client
             cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol text
-            cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction text
+            cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction cli.transfer text
 
             node.tls                : text
             node.access             : protocol text
