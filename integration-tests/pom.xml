@@ -99,6 +99,11 @@
       <artifactId>picocli</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.github.freva</groupId>
+      <artifactId>ascii-table</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -187,8 +187,11 @@ public final class TopicStates {
 
     private static Future<EntryCount> count(
             ServerConnection connection, String name, JsonObject state) {
-        var end = new Place(state.getInteger("current_segment"), state.getLong(OPEN_ENTRIES));
-        return EntryCount.of(connection.client(), name, state, readable(state, end), 0);
+        return EntryCount.of(connection.client(), name, state, readable(state, end(state)), 0);
+    }
+
+    private static Place end(JsonObject state) {
+        return new Place(state.getInteger("current_segment", 1), state.getLong(OPEN_ENTRIES, 0L));
     }
 
     /** Puts the reply to USAGE into the state of each partition whose node knows that request. */
@@ -218,12 +221,7 @@ public final class TopicStates {
     public static String entries(Collection<JsonObject> states) {
         long entries = 0;
         for (JsonObject state : states) {
-            long atMost =
-                    sealedEntries(state)
-                            + state.getLong(OPEN_ENTRIES, 0L)
-                            - trimmed(state)
-                            - readable(state, start(state)).holes();
-            entries += state.getLong(COUNTED_ENTRIES, Math.max(0, atMost));
+            entries += state.getLong(COUNTED_ENTRIES, readable(state, end(state)).count());
         }
         return entries
                 + (states.stream().allMatch(state -> state.containsKey(OPEN_ENTRIES)) ? "" : "+");
@@ -291,17 +289,6 @@ public final class TopicStates {
                                         one.getLong("end_offset"),
                                         one.getLong("records")))
                 .toList();
-    }
-
-    /** How many entries were trimmed from the segments that still exist. */
-    private static long trimmed(JsonObject state) {
-        Place start = start(state);
-        JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
-        return start.offset()
-                + counts.fieldNames().stream()
-                        .filter(segment -> Integer.parseInt(segment) < start.segment())
-                        .mapToLong(counts::getLong)
-                        .sum();
     }
 
     /** How many replicas the segments of a topic lack together. */

@@ -1,5 +1,6 @@
 package io.walrus.cli.entry;
 
+import io.vertx.core.json.JsonArray;
 import io.walrus.cli.connection.EntryQueue;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicEnd;
@@ -19,7 +20,9 @@ record LastEntries(Place start, long count) {
 
     /** Finds at least the wanted number of entries, unless the partition has fewer. */
     static LastEntries find(ServerConnection connection, String name, TopicEnd end, long wanted) {
-        if (!TopicStates.hasHoles(end.state())) {
+        boolean hasLosses =
+                !end.state().getJsonArray("given_up_segments", JsonArray.of()).isEmpty();
+        if (!hasLosses && !TopicStates.hasHoles(end.state())) {
             Place start = end.back(wanted);
             return new LastEntries(start, end.entriesFrom(start));
         }

@@ -18,6 +18,12 @@ final class Cluster {
     final LevelChanges levels;
     final List<Machine> machines = new ArrayList<>();
 
+    /**
+     * Whether a topic's name means all its partitions, as on a real connection. Otherwise it means
+     * the first.
+     */
+    boolean servesWholeTopics;
+
     Cluster(Timeline time, Setup setup) {
         this(time, setup, Setup.REPLICAS);
     }

@@ -230,9 +230,15 @@ final class Node {
         if (command instanceof GroupCommand.Move) {
             cluster.levels.expect(FeatureLevel.OPERATIONS);
         }
-        accept(command, isPeer, answer)
-                .ifPresent(
-                        checked -> SessionlessRequests.dispatch(plane(), command, isPeer, checked));
+        accept(command, isPeer, answer).ifPresent(checked -> dispatch(command, isPeer, checked));
+    }
+
+    private void dispatch(Command command, boolean isPeer, Consumer<Reply> answer) {
+        if (cluster.servesWholeTopics && !isPeer && command.verb().group() != Verb.Group.APPEND) {
+            plane().verbs().answer(command, false, () -> true, answer);
+        } else {
+            SessionlessRequests.dispatch(plane(), command, isPeer, answer);
+        }
     }
 
     /** Serves appends that arrived in one socket read. */

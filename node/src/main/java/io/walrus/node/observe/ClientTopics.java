@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.read.TopicOffsets;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.ReadableEntries;
 import java.util.stream.Stream;
 
 /** The topics as clients know them: without internal topics, and with their partitions together. */
@@ -27,10 +28,16 @@ public final class ClientTopics {
                 : partition.name();
     }
 
-    /** Returns how many of the retained offsets have lost their entry to compaction. */
+    /**
+     * Returns how many of the retained offsets have lost their entry to compaction, or were given
+     * up.
+     */
     public static long holesIn(TopicMetadata partition) {
-        return partition.segments().stream().anyMatch(segment -> segment.compacted().isPresent())
-                ? TopicOffsets.readable(partition, unsealed -> 0).holes()
-                : 0;
+        if (partition.segments().stream()
+                .noneMatch(segment -> segment.compacted().isPresent() || segment.isGivenUp())) {
+            return 0;
+        }
+        ReadableEntries sealed = TopicOffsets.readable(partition, unsealed -> 0);
+        return sealed.end() - partition.startOffset() - sealed.count();
     }
 }
