@@ -37,7 +37,7 @@ final class NodeProcess implements Scheduler {
 
     @Override
     public long currentTimeMillis() {
-        return START_MILLIS + time.millis() + clockErrorMillis.getAsLong();
+        return time.wallMillis() + clockErrorMillis.getAsLong();
     }
 
     @Override

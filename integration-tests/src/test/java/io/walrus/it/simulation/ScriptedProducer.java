@@ -22,9 +22,13 @@ final class ScriptedProducer {
     private TransactionalProducer epoch;
 
     ScriptedProducer(Script script, String id) {
+        this(script, id, TIMEOUT_MILLIS);
+    }
+
+    ScriptedProducer(Script script, String id, int timeoutMillis) {
         this.script = script;
         this.epoch =
-                epochIn(id, script.clients.insist(new TransactionCommand.Init(id, TIMEOUT_MILLIS)));
+                epochIn(id, script.clients.insist(new TransactionCommand.Init(id, timeoutMillis)));
     }
 
     TransactionalProducer epoch() {

@@ -26,10 +26,16 @@ final class Timeline {
     private final SplittableRandom random;
     private final Optional<Consumer<String>> trace;
     private final List<String> failures = new ArrayList<>();
+    private final long startMillis;
     private long nowNanos;
     private long scheduled;
 
     Timeline(long seed, Optional<Consumer<String>> trace) {
+        this(seed, trace, NodeProcess.START_MILLIS);
+    }
+
+    Timeline(long seed, Optional<Consumer<String>> trace, long startMillis) {
+        this.startMillis = startMillis;
         this.random = new SplittableRandom(seed);
         this.trace = trace;
     }
@@ -40,6 +46,11 @@ final class Timeline {
 
     long millis() {
         return nowNanos / MILLI;
+    }
+
+    /** The time that a correct wall clock shows. */
+    long wallMillis() {
+        return startMillis + millis();
     }
 
     /** Differs between two runs as soon as their events do. */

@@ -1,0 +1,192 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.it.simulation.Operator.Situation;
+import io.walrus.it.simulation.PartitionModel.State;
+import io.walrus.metadata.FeatureLevel;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs random commands of the real command line on a topic that is compacted, transactional,
+ * trimmed and recovered at once, and compares each result with a {@link PartitionModel}.
+ */
+final class OperatorSimulationTest {
+
+    /**
+     * These few reach every {@link Situation}. If a change to the nodes ends that, spare seeds
+     * follow.
+     */
+    private static final List<Integer> SAMPLE = List.of(3, 13, 15);
+
+    private static final int SPARE_SEEDS = 20;
+    private static final int SEEDS =
+            Integer.getInteger(
+                    "walrus.operatorSeeds", Boolean.getBoolean("walrus.thorough") ? 300 : 0);
+    private static final int STEPS = 100;
+
+    /** An export compares append times with the real clock, so they must always be in its past. */
+    private static final Instant START = Instant.parse("2020-01-01T00:00:00Z");
+
+    @TempDir Path directory;
+
+    private final Set<Situation> reached = EnumSet.noneOf(Situation.class);
+
+    @Test
+    void commandsDoWhatTheModelExpects() throws IOException {
+        Long only = Long.getLong("walrus.seed");
+        if (only != null) {
+            run(only, STEPS);
+            return;
+        }
+        for (int seed : SAMPLE) {
+            run(seed, STEPS);
+        }
+        for (int seed = 0; seed < SEEDS || (seed < SPARE_SEEDS && !hasReachedAll()); seed++) {
+            if (!SAMPLE.contains(seed)) {
+                run(seed, STEPS);
+            }
+        }
+        assertThat(reached)
+                .as("the situations that the seeds reached")
+                .contains(Situation.values());
+    }
+
+    @Test
+    void seedDeterminesTheRun() throws IOException {
+        assertThat(run(0, STEPS / 3)).isEqualTo(run(0, STEPS / 3));
+    }
+
+    private boolean hasReachedAll() {
+        return reached.size() == Situation.values().length;
+    }
+
+    /** Returns the fingerprint of the run. */
+    long run(long seed, int steps) throws IOException {
+        Optional<Consumer<String>> trace =
+                Boolean.getBoolean("walrus.trace")
+                        ? Optional.of(System.out::println)
+                        : Optional.empty();
+        var time = new Timeline(seed, trace, START.toEpochMilli());
+        Path files = Files.createTempDirectory(directory, "");
+        List<String> transcript = new ArrayList<>();
+        try {
+            Script.run(
+                    time,
+                    3,
+                    script -> {
+                        script.cluster.levels.upgrade(
+                                seed % 3 == 2 ? FeatureLevel.RECOVERY : FeatureLevel.NEWEST);
+                        try (var operator = new Operator(script, seed, transcript, reached)) {
+                            play(operator, files, steps);
+                        }
+                    });
+        } catch (AssertionError | RuntimeException failure) {
+            throw new AssertionError(
+                    """
+                Seed %d failed: %s
+                %s
+                To repeat it, run: mvn test -pl integration-tests -am -Dsurefire.failIfNoSpecifiedTests=false \
+                -Dtest=OperatorSimulationTest -Dwalrus.seed=%d"""
+                            .formatted(
+                                    seed,
+                                    failure.getMessage(),
+                                    String.join("\n", transcript),
+                                    seed),
+                    failure);
+        }
+        return time.fingerprint();
+    }
+
+    private static void play(Operator operator, Path files, int count) {
+        var workload = new OperatorWorkload(operator);
+        var readers = new OperatorReaders(operator);
+        var settings = new OperatorSettings(operator);
+        List<Runnable> steps =
+                steps(workload, new OperatorEntries(operator, files), readers, settings);
+        boolean grows = operator.chance(0.5);
+        if (operator.chance(0.7)) {
+            settings.toggleCompaction();
+            if (operator.chance(0.7)) {
+                workload.writeHistory();
+                operator.compare();
+            }
+        }
+        for (int step = 0; step < count; step++) {
+            if (step == count / 2 && grows) {
+                readers.addPartition();
+            }
+            operator.step(steps);
+            operator.reachIf(
+                    operator.partitions.stream().anyMatch(OperatorSimulationTest::hasEverything),
+                    Situation.ALL_AT_ONCE);
+        }
+        operator.step(List.of(workload::transact));
+        workload.endTransactions();
+        readers.catchUp();
+        readers.showLag();
+        // Settings can destroy the most now that no reader or transaction holds anything back.
+        for (int step = 0; step < count / 10; step++) {
+            operator.step(List.of(settings::changeAny));
+        }
+        // At earlier levels, a reader before a marker still holds its segment back.
+        if (operator.hasSafeguards()) {
+            settings.expireEverything();
+        }
+    }
+
+    /** Lists each step as often as its weight. */
+    private static List<Runnable> steps(
+            OperatorWorkload workload,
+            OperatorEntries entries,
+            OperatorReaders readers,
+            OperatorSettings settings) {
+        List<Runnable> steps = new ArrayList<>();
+        BiConsumer<Integer, Runnable> add =
+                (weight, step) -> steps.addAll(Collections.nCopies(weight, step));
+        add.accept(16, workload::append);
+        add.accept(12, workload::transact);
+        add.accept(5, workload::endTransactions);
+        add.accept(8, workload::roll);
+        add.accept(2, workload::pause);
+        add.accept(3, workload::failOver);
+        add.accept(
+                2,
+                () -> {
+                    workload.loseDisks();
+                    readers.afterLoss();
+                });
+        add.accept(4, entries::tailFrom);
+        add.accept(2, entries::tailLast);
+        add.accept(1, entries::fetch);
+        add.accept(2, entries::count);
+        add.accept(3, entries::trim);
+        add.accept(2, entries::copy);
+        add.accept(3, entries::resumeExport);
+        add.accept(4, readers::moveGroup);
+        add.accept(3, readers::moveCursor);
+        add.accept(2, readers::skip);
+        add.accept(5, readers::readSome);
+        add.accept(3, readers::showLag);
+        add.accept(8, settings::changeAny);
+        return steps;
+    }
+
+    private static boolean hasEverything(PartitionModel partition) {
+        return partition.start() > 0 && Stream.of(State.values()).allMatch(partition::has);
+    }
+}
