@@ -71,6 +71,24 @@ class LongPollConnectionsTest {
     }
 
     @Test
+    void resentRequestsShareAConnectionOfTheirOwn() {
+        ScriptedServer server = ScriptedServer.answering(vertx, request -> Reply.ok());
+        var options = new WalrusClientOptions().setAddresses(server.address());
+        var transport = TcpTransport.create(vertx, vertx.getOrCreateContext(), options);
+        var command = new Command.Register("t");
+
+        await(
+                Future.all(
+                        transport.send(command),
+                        transport.resend(command),
+                        transport.resend(command)));
+
+        assertThat(server.connections()).isEqualTo(2);
+        await(transport.close());
+        Awaitility.await().until(() -> server.openConnections() == 0);
+    }
+
+    @Test
     void readerFollowsWithRoomForOneRequestOnly() {
         var hasWaited = new AtomicBoolean();
         ScriptedServer server =

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.CommandTransport;
 import io.walrus.client.Entry;
+import io.walrus.client.GroupWorker;
 import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.Place;
 import io.walrus.client.RecordPlace;
@@ -183,6 +185,29 @@ class ClientTransactionsTest {
                 ErrorCode.FENCED);
         await(successor.commit());
         assertThat(committed(client, topic)).containsExactly("a");
+    }
+
+    @Test
+    void embeddedWorkerRedeliversTheEntryOfAHungHandler() {
+        app.fill("job");
+        String results = topic + "-results";
+        await(client.register(results));
+        WalrusClient embedded = node.node().client();
+        GroupWorker worker =
+                embedded.group(topic, "workers")
+                        .workAtomically(
+                                new GroupWorkerOptions(),
+                                new TransactionOptions().setTimeoutMillis(1_000),
+                                (job, tx) -> {
+                                    Future<?> stored = tx.append(results, job.payload());
+                                    return job.deliveries() == 1
+                                            ? Promise.promise().future()
+                                            : stored;
+                                });
+        worker.exceptionHandler(timedOut -> {});
+
+        Awaitility.await().until(() -> committed(client, results).equals(List.of("job")));
+        await(worker.close());
     }
 
     @Test

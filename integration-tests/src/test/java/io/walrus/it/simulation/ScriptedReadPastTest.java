@@ -42,6 +42,26 @@ final class ScriptedReadPastTest {
     }
 
     @Test
+    void readSkipsOpenAndAbortedRecordsAcrossRollovers() {
+        TransactionScript.run(
+                test -> {
+                    var open = new ScriptedProducer(test.script, "open");
+                    var aborted = new ScriptedProducer(test.script, "aborted");
+                    for (String value : List.of("a", "b")) {
+                        open.append(TOPIC, "x");
+                        aborted.append(TOPIC, "y");
+                        test.producer.append(TOPIC, value);
+                        test.roll(TOPIC);
+                    }
+                    assertReads(test);
+                    aborted.abort();
+                    test.producer.commit();
+                    test.failOver(test.coordinator());
+                    assertReads(test, "a", "b");
+                });
+    }
+
+    @Test
     void refusalOfAnOlderReplicaReachesTheClient() {
         TransactionScript.run(
                 test -> {
