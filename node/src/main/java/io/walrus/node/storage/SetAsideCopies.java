@@ -21,7 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Whatever would delete or rewrite a copy asks {@link #keeps} first.
  *
  * <p>A copy is set aside where it is, so that needs no disk space and no step that a crash could
- * interrupt. The decision follows from the view and the log. It therefore ends by itself when
+ * interrupt. The decision follows from the view and the log. It therefore ends automatically when
  * retention, a trim or a deletion removes the segment, or when another node restores it.
  *
  * <p>An ordinary failover sets nothing aside, because the entries beyond its count were never
