@@ -22,7 +22,8 @@ final class UnreadMarkerTest {
             KafkaCluster.nodes(1).with(draft -> draft.monitorMillis = 100);
 
     @Test
-    void readersHaveNoLagKeepNothingAndMissNothing(@TempDir Path backups) throws Exception {
+    void readersHaveNoLagKeepNothingAndMissNothing(@TempDir Path backups, @TempDir Path older)
+            throws Exception {
         var partition = new TopicPartition("t", 0);
         cli("topic create t --keep-unread");
         new RawTransaction(CLUSTER.walrus(), "id").append("t", "read").end(true);
@@ -47,6 +48,10 @@ final class UnreadMarkerTest {
         cli("restore " + backups + " --topic t --as copy");
         for (String topic : List.of("t", "copy")) {
             assertThat(cli("cursor list " + topic).rows()).contains("named 1 1 1");
+        }
+        try (var one = new BackupCluster(older, 1, draft -> draft.initialFeatureLevel = 9)) {
+            one.cli("restore " + backups + " --topic t").succeeded();
+            assertThat(one.cli("cursor list t").rows()).contains("named 1 1 1 1");
         }
     }
 

@@ -41,6 +41,9 @@ final class PartitionSnapshot {
     /** Holds the segments that are empty or that the backup lacks. No member has this store. */
     private static final Replica NOWHERE = new Replica(0, "none");
 
+    /** The key of {@link TopicMetadata#removedHoles}, which a cluster below level 10 drops. */
+    static final String REMOVED_HOLES = "removed_holes";
+
     private PartitionSnapshot() {}
 
     static JsonObject write(
@@ -80,7 +83,7 @@ final class PartitionSnapshot {
                         .put("named_cursors", named)
                         .put("segments", segments);
         if (topic.removedHoles() > 0) {
-            json.put("removed_holes", topic.removedHoles());
+            json.put(REMOVED_HOLES, topic.removedHoles());
         }
         topic.trim()
                 .ifPresent(
@@ -204,7 +207,7 @@ final class PartitionSnapshot {
                         .map(passes -> compactionIn(passes, nowMillis)),
                 Optional.ofNullable(json.getJsonObject("transactions"))
                         .map(known -> checkpointIn(known, segments)),
-                json.getLong("removed_holes", 0L));
+                json.getLong(REMOVED_HOLES, 0L));
     }
 
     /** A producer numbers its records from 0 in a renamed copy, and they are not duplicates. */

@@ -178,6 +178,9 @@ public final class Restores {
             case "abort" -> new RestoreCommand.AbortRestore(backupId);
             case "stage" -> {
                 JsonObject snapshot = step.getJsonObject("snapshot");
+                if (metadata.view().featureLevel() < FeatureLevel.SAFEGUARDS) {
+                    snapshot.remove(PartitionSnapshot.REMOVED_HOLES);
+                }
                 Placement next =
                         placement(
                                 snapshot.getJsonObject("settings").getInteger("replicas"),
