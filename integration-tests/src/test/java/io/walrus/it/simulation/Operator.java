@@ -152,7 +152,7 @@ final class Operator implements AutoCloseable {
                                         line.getString("text"),
                                         Objects.toString(slot.record.value(), null)))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError("nobody appended " + line));
+                .orElseThrow(() -> new AssertionError("no producer appended " + line));
     }
 
     /**

@@ -29,6 +29,9 @@ final class OperatorSettings {
     /** The options of a retention rule, and what they make of the current rule. */
     private record Keep(String options, UnaryOperator<Retention> rule) {}
 
+    private static final Keep UNREAD =
+            new Keep("--keep-unread", old -> new Retention(0, 0, 0, true));
+
     private static final List<Keep> KEEPS =
             List.of(
                     new Keep("--keep-everything", old -> Retention.EVERYTHING),
@@ -36,8 +39,8 @@ final class OperatorSettings {
                     new Keep("--keep-entries 20", old -> new Retention(0, 0, 20, old.unread())),
                     new Keep("--keep-bytes 1000", old -> new Retention(0, 1_000, 0, old.unread())),
                     new Keep("--keep-entries 8 --keep-unread", old -> new Retention(0, 0, 8, true)),
-                    new Keep("--keep-unread", old -> new Retention(0, 0, 0, true)),
-                    new Keep("--keep-unread", old -> new Retention(0, 0, 0, true)),
+                    UNREAD,
+                    UNREAD,
                     new Keep(
                             "--no-keep-unread",
                             old ->
@@ -57,29 +60,51 @@ final class OperatorSettings {
                         List.of(
                                 this::changeRetention,
                                 this::changeRetention,
-                                this::changeClusterRetention,
+                                () -> keepInCluster(operator.oneOf(KEEPS)),
                                 this::toggleCompaction,
                                 this::tune))
                 .run();
     }
 
+    /**
+     * Takes a compacted topic through each rule that would remove entries from any other topic, and
+     * then ends compaction. Random changes rarely do that while entries are left.
+     */
+    void leaveCompaction() {
+        if (!model.rules().compacts()) {
+            toggleCompaction();
+        }
+        keepInCluster(new Keep("--keep-entries 1", old -> new Retention(0, 0, 1, old.unread())));
+        followCluster();
+        keep(UNREAD);
+        toggleCompaction();
+    }
+
     private void changeRetention() {
         if (operator.chance(0.3)) {
-            operator.reachIf(
-                    model.rules().compacts() && SettingsModel.hasLimit(model.clusterRule),
-                    Situation.COMPACTED_UNDER_CLUSTER_LIMIT);
-            change("topic retention " + TOPIC + " --as-cluster", model::followCluster);
+            followCluster();
         } else {
-            Keep keep = operator.oneOf(KEEPS);
-            Retention rule = keep.rule().apply(model.rules().retention());
-            change(
-                    "topic retention " + TOPIC + " " + keep.options(),
-                    () -> model.ownRule = Optional.of(rule));
+            keep(operator.oneOf(KEEPS));
         }
     }
 
-    private void changeClusterRetention() {
-        Keep keep = operator.oneOf(KEEPS);
+    private void followCluster() {
+        operator.reachIf(
+                model.rules().compacts()
+                        && SettingsModel.hasLimit(model.clusterRule)
+                        && !entries().isEmpty(),
+                Situation.COMPACTED_UNDER_CLUSTER_LIMIT);
+        change("topic retention " + TOPIC + " --as-cluster", model::followCluster);
+    }
+
+    private void keep(Keep keep) {
+        Retention rule = keep.rule().apply(model.rules().retention());
+        change(
+                "topic retention " + TOPIC + " " + keep.options(),
+                () -> model.ownRule = Optional.of(rule));
+    }
+
+    private void keepInCluster(Keep keep) {
         change(
                 "cluster retention " + keep.options(),
                 () -> model.clusterRule = keep.rule().apply(model.clusterRule));
@@ -88,7 +113,7 @@ final class OperatorSettings {
     void toggleCompaction() {
         if (model.rules().compacts()) {
             operator.reachIf(
-                    model.rules().retention().unread(),
+                    model.rules().retention().unread() && !entries().isEmpty(),
                     Situation.COMPACTION_ENDED_WITH_KEEP_UNREAD);
             configure("--no-compact", model::stopCompacting);
         } else {

@@ -140,7 +140,8 @@ final class OperatorSimulationTest {
         readers.catchUp();
         readers.showLag();
         // Settings can destroy the most now that no reader or transaction holds anything back.
-        for (int step = 0; step < count / 10; step++) {
+        settings.leaveCompaction();
+        for (int step = 0; step < count / 20; step++) {
             operator.step(List.of(settings::changeAny));
         }
         // At earlier levels, a reader before a marker still holds its segment back.
