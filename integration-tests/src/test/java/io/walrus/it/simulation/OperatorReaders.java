@@ -55,6 +55,23 @@ final class OperatorReaders {
         moved(GROUP, target, to);
     }
 
+    /** Moves the group to the last entry of each partition, which usually lies inside a segment. */
+    void replayLastEntries() {
+        if (!hasGroup()) {
+            moveGroup();
+        }
+        for (PartitionModel partition : operator.partitions) {
+            int last =
+                    partition.readable(0).stream()
+                            .mapToInt(slot -> slot.offset)
+                            .max()
+                            .orElse(partition.stable());
+            var to = new Position("offset:" + last, any -> last);
+            operator.run("group move", partition.name, GROUP, to.text(), "--yes");
+            moved(GROUP, new Target(partition.name, List.of(partition)), to);
+        }
+    }
+
     private void deleteGroup() {
         if (hasGroup()) {
             operator.run("group delete", TOPIC, GROUP, "--yes");

@@ -137,6 +137,7 @@ final class OperatorSimulationTest {
         }
         operator.step(List.of(workload::transact));
         workload.endTransactions();
+        readers.replayLastEntries();
         readers.catchUp();
         readers.showLag();
         // Settings can destroy the most now that no reader or transaction holds anything back.
