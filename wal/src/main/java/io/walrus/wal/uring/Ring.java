@@ -63,6 +63,9 @@ final class Ring implements UringFile.Requests, Closeable {
 
     private int freeCount = ENTRIES;
 
+    /** Requests that were submitted and have no result yet. The ring's thread only. */
+    private int inKernel;
+
     /** A request and who waits for it. */
     private record Pending(Request request, Together together) {}
 
@@ -107,12 +110,14 @@ final class Ring implements UringFile.Requests, Closeable {
         @Override
         @SuppressWarnings("deprecation") // The Netty of Vert.x 5.0 lacks userData().
         public void handle(IoRegistration from, IoEvent event) {
+            inKernel--;
             try {
                 var result = (IoUringIoEvent) event;
                 complete(result.data(), result.res());
             } catch (RuntimeException | Error unexpected) {
                 abort(unexpected);
             }
+            endIfFailed();
         }
 
         @Override
@@ -135,7 +140,9 @@ final class Ring implements UringFile.Requests, Closeable {
         for (int number = 0; number < ENTRIES; number++) {
             free[number] = number;
         }
-        loop = new SingleThreadIoEventLoop(null, this::begin, handlers);
+        loop =
+                new SingleThreadIoEventLoop(
+                        null, this::begin, owner -> new FileIoHandler(handlers.newHandler(owner)));
         try {
             registration = register();
             tryOut();
@@ -196,7 +203,13 @@ final class Ring implements UringFile.Requests, Closeable {
         if (failure == null) {
             failure = cause;
         }
-        loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        endIfFailed();
+    }
+
+    private void endIfFailed() {
+        if (failure != null && inKernel == 0) {
+            loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        }
     }
 
     /** They are done in any order, but for linked ones. Only the calling thread can wait. */
@@ -236,6 +249,7 @@ final class Ring implements UringFile.Requests, Closeable {
             try {
                 if (failure == null) {
                     registration.submit(request.forKernel((short) number));
+                    inKernel++;
                 }
             } catch (RuntimeException | Error unexpected) {
                 abort(unexpected);

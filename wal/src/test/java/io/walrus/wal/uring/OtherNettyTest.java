@@ -114,6 +114,17 @@ class OtherNettyTest {
         }
     }
 
+    /** That step corrupts the heap too rarely to provoke; see {@link FileIoHandler}. */
+    @Test
+    void closingSkipsNettysShutdownOfSockets() {
+        missingMethod.set("prepareToDestroy");
+        var ring = new Ring(brokenNetty());
+        ring.close();
+
+        assertThatThrownBy(() -> ring.run(List.of(Request.close(-1))))
+                .hasMessage("the log was closed");
+    }
+
     /** The real handlers of Netty, less the method in {@link #missingMethod}. */
     private IoHandlerFactory brokenNetty() {
         return executor ->
