@@ -62,12 +62,6 @@ final class PublicApi {
                     "io.walrus.protocol.BackupCommand",
                     "io.walrus.protocol.RecordCommand",
                     "io.walrus.protocol.KafkaCommand",
-                    "io.walrus.protocol.GenerationCommand",
-                    "io.walrus.protocol.LossCommand",
-                    "io.walrus.metadata.CompactionCommand",
-                    "io.walrus.metadata.DelegationCommand",
-                    "io.walrus.metadata.OpenSegmentsCommand",
-                    "io.walrus.metadata.TransactionChange",
                     "io.walrus.wal.FsyncPolicy",
                     "io.walrus.wal.ReadConsistency");
 

@@ -8,6 +8,7 @@ import io.walrus.metadata.CompactionCommand.BeginCompaction;
 import io.walrus.metadata.CompactionCommand.BeginRenumbering;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.RecordCommand;
@@ -72,6 +73,36 @@ final class ScriptedRenumberingTest {
     }
 
     @Test
+    @Tag("slow")
+    void redrivenEntriesSurviveRenumberingOfTheirDeadLetters() {
+        run(
+                script -> {
+                    script.clients.insist(new Command.Register("dead"));
+                    script.clients.insist(new GroupCommand.Set(TOPIC, "failing", 1, 0, 1, "dead"));
+                    for (int entry = 0; entry < 5; entry++) {
+                        write(script, entry, entry + 1);
+                        assertThat(reject(script, "failing", 1)).hasSize(1);
+                        time.runFor(2_000);
+                        // The oldest parts are left alone for the shared cursor.
+                        write(script, "dead", 100 + entry * 40, 140 + entry * 40);
+                    }
+                    write(script, "dead", 300, SEGMENTS + 100);
+                    // Each request reads one segment with letters.
+                    for (int entry = 0; entry < 5; entry++) {
+                        script.clients.insist(new GroupCommand.Redrive(TOPIC, "failing"));
+                    }
+                    script.clients.insist(new RecordCommand.Trim(TOPIC, 5));
+
+                    script.clients.insist(
+                            new ConfigCommand("dead", Map.of("cleanup.policy", "compact")));
+                    time.runFor(20_000);
+
+                    assertThat(work(script, "failing"))
+                            .containsExactlyInAnyOrderElementsOf(values(0, 5));
+                });
+    }
+
+    @Test
     void groupWaitsWhilePlacesAreRenumbered() {
         run(
                 script -> {
@@ -111,10 +142,14 @@ final class ScriptedRenumberingTest {
 
     /** Each segment gets one record, whose key is never written again. */
     private static void write(Script script, int from, int end) {
+        write(script, TOPIC, from, end);
+    }
+
+    private static void write(Script script, String topic, int from, int end) {
         for (String value : values(from, end)) {
             Buffer record = RecordFormat.encode(TopicRecord.of(value, value));
-            script.clients.insist(new RecordCommand.Append(TOPIC, 0, 0, 0, List.of(record)));
-            script.clients.insist(new Command.Roll(TOPIC));
+            script.clients.insist(new RecordCommand.Append(topic, 0, 0, 0, List.of(record)));
+            script.clients.insist(new Command.Roll(topic));
         }
     }
 

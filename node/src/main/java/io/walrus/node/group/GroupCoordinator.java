@@ -72,9 +72,7 @@ final class GroupCoordinator implements Coordinator {
         this.clock = clock;
         this.missed = new MissedEntries(store, group.topic(), view, clock::millis);
         this.ahead = new ReadAhead(store, entries, missed, memory);
-        var reader =
-                new PendingReader(
-                        store, entries, deadLetters, () -> group.topic().knownIn(view.get()));
+        var reader = new PendingReader(store, entries, deadLetters, group, view);
         this.letters =
                 new DeadLetterWriter(
                         group,

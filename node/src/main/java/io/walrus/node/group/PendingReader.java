@@ -1,6 +1,7 @@
 package io.walrus.node.group;
 
 import io.walrus.client.DeadLetter;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.PartLimit;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.group.PlaceReader.Found;
@@ -24,17 +25,20 @@ final class PendingReader {
     private final StoredState store;
     private final EntrySource originals;
     private final DeadLetters letters;
-    private final Supplier<Optional<TopicMetadata>> partition;
+    private final GroupOfTopic group;
+    private final Supplier<ClusterMetadata> view;
 
     PendingReader(
             StoredState store,
             EntrySource originals,
             DeadLetters letters,
-            Supplier<Optional<TopicMetadata>> partition) {
+            GroupOfTopic group,
+            Supplier<ClusterMetadata> view) {
         this.store = store;
         this.originals = originals;
         this.letters = letters;
-        this.partition = partition;
+        this.group = group;
+        this.view = view;
     }
 
     /** As {@link PlaceReader#read}; entries from letters come first. */
@@ -49,7 +53,11 @@ final class PendingReader {
      * A dead letter does not protect its place, which compaction may have given to another entry.
      */
     private Found withoutRenumbered(Found found) {
-        TopicMetadata topic = partition.get().filter(TopicMetadata::mayBeCompacted).orElse(null);
+        TopicMetadata topic =
+                group.topic()
+                        .knownIn(view.get())
+                        .filter(TopicMetadata::mayBeCompacted)
+                        .orElse(null);
         if (topic == null) {
             return found;
         }
@@ -84,10 +92,9 @@ final class PendingReader {
         }
         var others = new Found(found.entries(), gone, found.unreadable());
         var first = wanted.entrySet().iterator().next();
-        return PlaceReader.read(
-                        letters.of(first.getKey()),
-                        List.copyOf(first.getValue().keySet()),
-                        bytesMax)
+        StoredTopic topic = first.getKey();
+        return new LetterSearch(group, letters.of(topic), () -> topic.knownIn(view.get()), bytesMax)
+                .find(first.getValue())
                 .thenApply(read -> merge(read, first.getValue(), others, bytesMax));
     }
 

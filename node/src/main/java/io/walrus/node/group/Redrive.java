@@ -13,6 +13,7 @@ import io.walrus.protocol.TopicRecord;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -153,11 +154,7 @@ final class Redrive {
         for (int i = 0; i < found.entries().size(); i++) {
             long at = PackedPlace.of(found.place(i));
             TopicRecord record = StoredRecord.decode(found.entries().get(i)).record();
-            DeadLetter.read(record.payload())
-                    .filter(letter -> letter.topicId() == group.topic().id())
-                    .filter(letter -> letter.group().equals(group.name()))
-                    .filter(letter -> letter.groupId() == group.id() || letter.groupId() == 0)
-                    .filter(DeadLetterWriter::hasPayload)
+            letterIn(record, group)
                     .ifPresent(
                             letter ->
                                     own.put(
@@ -170,7 +167,16 @@ final class Redrive {
         return own;
     }
 
-    private static long placeOf(DeadLetter letter) {
+    /** Returns the letter in a record, if it belongs to the group and has its payload. */
+    static Optional<DeadLetter> letterIn(TopicRecord record, GroupOfTopic group) {
+        return DeadLetter.read(record.payload())
+                .filter(letter -> letter.topicId() == group.topic().id())
+                .filter(letter -> letter.group().equals(group.name()))
+                .filter(letter -> letter.groupId() == group.id() || letter.groupId() == 0)
+                .filter(DeadLetterWriter::hasPayload);
+    }
+
+    static long placeOf(DeadLetter letter) {
         return PackedPlace.of(letter.segment(), letter.offset());
     }
 }
