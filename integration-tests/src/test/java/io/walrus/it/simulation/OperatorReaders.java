@@ -118,14 +118,14 @@ final class OperatorReaders {
         }
     }
 
-    /** A group covers a new partition from its beginning. */
+    /** A group or a named cursor covers a new partition from its beginning. */
     void addPartition() {
         var added = new PartitionModel(operator.partitions.size());
         operator.run("topic partitions", TOPIC, added.index + 1);
         operator.partitions.add(added);
-        if (hasGroup()) {
-            added.readers.put(GROUP, 0);
-        }
+        operator.partitions.get(0).readers.keySet().stream()
+                .filter(reader -> !reader.equals(SHARED))
+                .forEach(reader -> added.readers.put(reader, 0));
         operator.awaitChange();
     }
 
