@@ -80,7 +80,7 @@ public record Preview(String topic, JsonObject json) {
         return previews;
     }
 
-    /** Whether the node is recent enough to protect the keys of a compacted topic . */
+    /** Whether the node is recent enough to protect the keys of a compacted topic. */
     public static boolean isSupported(ServerConnection connection, String topic) {
         return !isRefused(
                 connection.ask(

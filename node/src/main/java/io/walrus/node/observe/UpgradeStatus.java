@@ -66,7 +66,7 @@ public record UpgradeStatus(
                     new Level(
                             FeatureLevel.SAFEGUARDS,
                             "0.4.0",
-                            "exact detection of transactions that have lost a part, and removing read segments that end in a marker"));
+                            "exact detection of transactions that have lost a part, removing read segments that end in a marker, and a separate pause for each backup"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
         var supported = new TreeMap<Integer, Integer>();
