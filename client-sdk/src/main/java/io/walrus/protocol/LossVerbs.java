@@ -4,7 +4,7 @@ import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
 
-/** The rows of {@link Verb} for the requests of {@link LossCommand}. */
+/** The rows of {@link Verb} for the requests of {@link LossCommand} and {@link SetAsideRequest}. */
 final class LossVerbs {
     static final VerbRow<LossCommand.Missing> MISSING =
             new VerbRow<>(
@@ -28,28 +28,28 @@ final class LossVerbs {
                     in -> new LossCommand.GiveUp(in.topicOrAll(), in.integer()),
                     (giveUp, out) -> out.word(giveUp.topics()).number(giveUp.segmentsMax()));
 
-    static final VerbRow<LossCommand.ListSetAside> ASIDE =
+    static final VerbRow<SetAsideRequest.ListSetAside> ASIDE =
             new VerbRow<>(
-                    LossCommand.ListSetAside.class,
+                    SetAsideRequest.ListSetAside.class,
                     Effect.NONE,
                     Group.READ_ONLY,
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "ASIDE <topics> <skipped>",
-                    in -> new LossCommand.ListSetAside(in.topicOrAll(), in.integer()),
+                    in -> new SetAsideRequest.ListSetAside(in.topicOrAll(), in.integer()),
                     (list, out) -> out.word(list.topics()).number(list.skipped()));
 
     /** A connection runs one at a time, which limits the memory of the replies. */
-    static final VerbRow<LossCommand.ReadSetAside> ASIDEGET =
+    static final VerbRow<SetAsideRequest.ReadSetAside> ASIDEGET =
             new VerbRow<>(
-                    LossCommand.ReadSetAside.class,
+                    SetAsideRequest.ReadSetAside.class,
                     Effect.NONE,
                     Group.CHANGE,
                     Access.ADMIN_ON_ALL,
                     ReplyForm.BATCH,
                     "ASIDEGET <topic> <segment> <generation> <offset>",
                     in ->
-                            new LossCommand.ReadSetAside(
+                            new SetAsideRequest.ReadSetAside(
                                     in.name(), in.integer(), in.number(), in.number()),
                     (read, out) ->
                             out.word(read.topics())
@@ -57,15 +57,15 @@ final class LossVerbs {
                                     .number(read.generation())
                                     .number(read.offset()));
 
-    static final VerbRow<LossCommand.DeleteSetAside> ASIDEDEL =
+    static final VerbRow<SetAsideRequest.DeleteSetAside> ASIDEDEL =
             new VerbRow<>(
-                    LossCommand.DeleteSetAside.class,
+                    SetAsideRequest.DeleteSetAside.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
                     Access.ADMIN_ON_ALL,
                     ReplyForm.OK,
                     "ASIDEDEL <topic> <segment> <generation>",
-                    in -> new LossCommand.DeleteSetAside(in.name(), in.integer(), in.number()),
+                    in -> new SetAsideRequest.DeleteSetAside(in.name(), in.integer(), in.number()),
                     (delete, out) ->
                             out.word(delete.topics())
                                     .number(delete.segment())

@@ -231,10 +231,10 @@ class RoundTripTest {
                 topic.map(RecordCommand.Commits::new),
                 offset.map(BackupCommand.Catalog::new),
                 topic.map(LossCommand.Missing::new),
-                Combinators.combine(topic, small).as(LossCommand.ListSetAside::new),
+                Combinators.combine(topic, small).as(SetAsideRequest.ListSetAside::new),
                 Combinators.combine(topic, segment, offset, offset)
-                        .as(LossCommand.ReadSetAside::new),
-                Combinators.combine(topic, segment, offset).as(LossCommand.DeleteSetAside::new),
+                        .as(SetAsideRequest.ReadSetAside::new),
+                Combinators.combine(topic, segment, offset).as(SetAsideRequest.DeleteSetAside::new),
                 small.map(Command.Upgrade::new),
                 small.map(count -> new LossCommand.GiveUp(LossCommand.ALL, count)),
                 topic.map(BackupCommand.Snapshot::new),

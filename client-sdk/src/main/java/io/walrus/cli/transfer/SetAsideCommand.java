@@ -18,6 +18,7 @@ import io.walrus.cli.output.TextTable;
 import io.walrus.client.Place;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.SetAsideRequest;
 import io.walrus.protocol.StoredRecord;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -62,7 +63,7 @@ public final class SetAsideCommand implements Runnable {
         throw WalrusCommand.subcommandMissing(spec);
     }
 
-    /** A row of the reply to {@link LossCommand.ListSetAside}. */
+    /** A row of the reply to {@link SetAsideRequest.ListSetAside}. */
     private record Copy(JsonObject row) {
         @Nullable Integer partition() {
             return row.getBoolean("partitioned") ? row.getInteger("partition") : null;
@@ -110,7 +111,7 @@ public final class SetAsideCommand implements Runnable {
             var copies = new ArrayList<Copy>();
             JsonObject page;
             do {
-                var request = new LossCommand.ListSetAside(topics, copies.size());
+                var request = new SetAsideRequest.ListSetAside(topics, copies.size());
                 page = ServerConnection.json((Reply.Json) connection.call(request));
                 page.getJsonArray("copies").forEach(row -> copies.add(new Copy((JsonObject) row)));
             } while (copies.size() < page.getInteger("count"));
@@ -226,7 +227,7 @@ public final class SetAsideCommand implements Runnable {
         /** Returns the offset at which to continue. */
         private long writePage(Copy copy, long offset, OutputStream out) throws IOException {
             var read =
-                    new LossCommand.ReadSetAside(
+                    new SetAsideRequest.ReadSetAside(
                             copy.name(), copy.segment(), copy.generation(), offset);
             var page = (Reply.Batch) connection.call(read);
             damaged += page.entries().get(0).getLong(0);
@@ -297,7 +298,7 @@ public final class SetAsideCommand implements Runnable {
             confirm();
             for (Copy copy : copies) {
                 connection.call(
-                        new LossCommand.DeleteSetAside(
+                        new SetAsideRequest.DeleteSetAside(
                                 copy.name(), copy.segment(), copy.generation()));
             }
             root().note("Deleted the set-aside entries of %s.".formatted(topic));

@@ -10,10 +10,10 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StoredSegment;
 import io.walrus.node.storage.StoredTopic;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.SetAsideRequest;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
@@ -65,7 +65,7 @@ final class ScriptedSetAsideTest {
                             .asString()
                             .contains("Node " + leader.id, "walrus node set-aside list");
 
-                    ask(new LossCommand.DeleteSetAside(TOPIC, 2, 0));
+                    ask(new SetAsideRequest.DeleteSetAside(TOPIC, 2, 0));
                     assertThat(notes()).isEmpty();
                     await(() -> !store().replicas().isHeld(copy));
                 });
@@ -83,7 +83,7 @@ final class ScriptedSetAsideTest {
                     List<String> entries = script.read(leader);
                     assertThat(entries).doesNotContain("lost 1");
 
-                    ask(new LossCommand.DeleteSetAside(TOPIC, 2, 0));
+                    ask(new SetAsideRequest.DeleteSetAside(TOPIC, 2, 0));
                     leader.cutPower();
                     leader.start();
                     time.runFor(SETTLE_MILLIS);
@@ -111,7 +111,7 @@ final class ScriptedSetAsideTest {
 
                     assertThat(setAside()).containsExactly("1 damaged", "lost 2");
 
-                    ask(new LossCommand.DeleteSetAside(TOPIC, 2, 0));
+                    ask(new SetAsideRequest.DeleteSetAside(TOPIC, 2, 0));
                     new Convergence(script.cluster).await();
                 });
     }
@@ -162,7 +162,7 @@ final class ScriptedSetAsideTest {
 
                     script.clients.insist(new RecordCommand.Trim(TOPIC, 2));
                     assertThat(setAside()).containsExactly("b");
-                    ask(new LossCommand.DeleteSetAside(TOPIC, 2, 0));
+                    ask(new SetAsideRequest.DeleteSetAside(TOPIC, 2, 0));
                     assertThat(store().replicas().isHeld(copy)).isFalse();
                 });
     }
@@ -296,14 +296,15 @@ final class ScriptedSetAsideTest {
     private List<String> setAside() {
         var values = new ArrayList<String>();
         var listing =
-                new JsonObject(((Reply.Json) ask(new LossCommand.ListSetAside(TOPIC, 0))).text());
+                new JsonObject(
+                        ((Reply.Json) ask(new SetAsideRequest.ListSetAside(TOPIC, 0))).text());
         for (Object listed : listing.getJsonArray("copies")) {
             var row = (JsonObject) listed;
             for (long offset = row.getLong("from"); offset < row.getLong("end"); ) {
                 var page =
                         (Reply.Batch)
                                 ask(
-                                        new LossCommand.ReadSetAside(
+                                        new SetAsideRequest.ReadSetAside(
                                                 TOPIC,
                                                 row.getInteger("segment"),
                                                 row.getLong("generation"),

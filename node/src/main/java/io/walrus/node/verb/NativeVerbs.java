@@ -14,6 +14,7 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.SetAsideRequest;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.WatchCommand;
@@ -106,7 +107,7 @@ public final class NativeVerbs {
                             .completeWith(
                                     ReplyCodecs.VERBATIM,
                                     Future.fromCompletionStage(
-                                            setAside.answer((LossCommand) command)));
+                                            setAside.answer((SetAsideRequest) command)));
             case MISSING, GIVEUP -> losses.answer((LossCommand) command, answer);
             default -> {
                 if (isPeer) {

@@ -18,6 +18,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.SetAsideRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +40,7 @@ final class SetAsideHandlers {
     }
 
     /** Catches up first, so that entries which the cluster has just removed are not handed out. */
-    CompletionStage<Reply> answer(LossCommand command) {
+    CompletionStage<Reply> answer(SetAsideRequest command) {
         return metadata.catchUp()
                 .thenCompose(
                         isUpToDate ->
@@ -48,18 +49,18 @@ final class SetAsideHandlers {
                                         : CompletableFuture.completedStage(Refusals.unreachable()));
     }
 
-    private CompletionStage<Reply> answer(ClusterMetadata view, LossCommand command) {
+    private CompletionStage<Reply> answer(ClusterMetadata view, SetAsideRequest command) {
         String topics = command.topics();
         if (!topics.equals(LossCommand.ALL)
                 && view.topic(ClientRequests.storedName(topics)).isEmpty()) {
             throw new RefusedException(Reply.Err.unknownTopic(topics));
         }
-        if (command instanceof LossCommand.ListSetAside list) {
+        if (command instanceof SetAsideRequest.ListSetAside list) {
             return CompletableFuture.completedStage(list(view, topics, list.skipped()));
         }
-        return command instanceof LossCommand.ReadSetAside read
+        return command instanceof SetAsideRequest.ReadSetAside read
                 ? read(view, read)
-                : delete(view, (LossCommand.DeleteSetAside) command);
+                : delete(view, (SetAsideRequest.DeleteSetAside) command);
     }
 
     private Reply list(ClusterMetadata view, String topics, int skipped) {
@@ -73,7 +74,7 @@ final class SetAsideHandlers {
                 new JsonObject().put("count", all.size()).put("copies", rows).encode());
     }
 
-    private CompletionStage<Reply> read(ClusterMetadata view, LossCommand.ReadSetAside read) {
+    private CompletionStage<Reply> read(ClusterMetadata view, SetAsideRequest.ReadSetAside read) {
         Optional<Copy> copy = find(view, read.topics(), read.segment(), read.generation());
         if (copy.isEmpty()) {
             throw new RefusedException(
@@ -85,7 +86,8 @@ final class SetAsideHandlers {
                 .thenApply(page -> batch(read.segment(), page));
     }
 
-    private CompletionStage<Reply> delete(ClusterMetadata view, LossCommand.DeleteSetAside delete) {
+    private CompletionStage<Reply> delete(
+            ClusterMetadata view, SetAsideRequest.DeleteSetAside delete) {
         return find(view, delete.topics(), delete.segment(), delete.generation())
                 .map(copy -> copies.discard(copy, view))
                 .orElseGet(() -> CompletableFuture.completedStage(null))
