@@ -42,6 +42,7 @@ class VerbUsageTest {
             case "rule" -> Wire.latin("at-least-once");
             case "settings" -> Wire.latin("segment.ms=3");
             case "retention" -> Wire.latin("unread");
+            case "changes" -> Wire.latin("PARTS 3");
             default -> Wire.latin("3");
         };
     }
