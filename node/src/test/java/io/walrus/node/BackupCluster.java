@@ -44,7 +44,7 @@ final class BackupCluster implements AutoCloseable {
     }
 
     void stop(int id) {
-        join(node(id).stopAtOnce());
+        join(NodeFixture.stopAtOnce(node(id)));
     }
 
     /** Returns the reply of node 1, and asks again while a leader is missing. */

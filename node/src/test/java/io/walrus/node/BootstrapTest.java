@@ -25,7 +25,7 @@ class BootstrapTest {
 
     @AfterEach
     void stop() {
-        nodes.forEach(node -> NodeFixture.await(node.stopAtOnce()));
+        nodes.forEach(node -> NodeFixture.await(NodeFixture.stopAtOnce(node)));
         NodeFixture.await(vertx.close());
     }
 
@@ -42,7 +42,7 @@ class BootstrapTest {
             assertThat(client.ask("REGISTER orders")).isEqualTo("OK");
         }
 
-        NodeFixture.await(three.get(0).stopAtOnce());
+        NodeFixture.await(NodeFixture.stopAtOnce(three.get(0)));
         Folders.delete(dir.resolve("node1"));
         WalrusNode replacement = NodeFixture.await(node(1, ports.get(0), ports).start());
 

@@ -31,6 +31,8 @@ final class ClosedConnectionMemoryTest {
     }
 
     private static long usedBytes(WalrusNode node) {
-        return node.memory().usedBytes().values().stream().mapToLong(Long::longValue).sum();
+        return NodeFixture.memoryOf(node).usedBytes().values().stream()
+                .mapToLong(Long::longValue)
+                .sum();
     }
 }

@@ -72,7 +72,10 @@ final class KafkaFetchSessionTest {
             assertThat(consumer.poll(LIMIT))
                     .extracting(ConsumerRecord::partition)
                     .containsExactly(17);
-            assertThat(node.node().memory().budget(NodeMemory.Use.READ_AHEAD).usedBytes())
+            assertThat(
+                            NodeFixture.memoryOf(node.node())
+                                    .budget(NodeMemory.Use.READ_AHEAD)
+                                    .usedBytes())
                     .isPositive();
 
             JsonObject writeOnly =

@@ -139,7 +139,7 @@ final class KafkaMemoryTest {
         assertThat(results(producer))
                 .extracting(result -> Errors.forCode(result.errorCode()))
                 .containsExactly(Errors.NONE, Errors.CORRUPT_MESSAGE);
-        await().until(() -> CLUSTER.node(1).memory().usedBytes().isEmpty());
+        await().until(() -> NodeFixture.memoryOf(CLUSTER.node(1)).usedBytes().isEmpty());
     }
 
     @Test
@@ -251,7 +251,7 @@ final class KafkaMemoryTest {
     }
 
     private static MemoryBudget budget(Use use) {
-        return CLUSTER.node(1).memory().budget(use);
+        return NodeFixture.memoryOf(CLUSTER.node(1)).budget(use);
     }
 
     private Reservation occupy(Use use, long bytesLeft) {

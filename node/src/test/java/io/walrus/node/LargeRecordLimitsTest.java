@@ -81,7 +81,7 @@ final class LargeRecordLimitsTest {
                 RawClient client = node.connect()) {
             assertThat(client.ask("REGISTER t")).isEqualTo("OK");
             assertThat(client.sendBytes(imported(3 << 20)).receive()).startsWith("OK");
-            MemoryBudget replies = node.node().memory().budget(NodeMemory.Use.REPLIES);
+            MemoryBudget replies = NodeFixture.memoryOf(node.node()).budget(NodeMemory.Use.REPLIES);
             others.newReservation(replies).add(replies.limitBytes() / 2);
 
             client.send("FETCH t 1 0");

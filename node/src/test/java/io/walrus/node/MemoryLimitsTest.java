@@ -231,7 +231,7 @@ class MemoryLimitsTest {
     }
 
     private MemoryBudget budget(Use use) {
-        return node.node().memory().budget(use);
+        return NodeFixture.memoryOf(node.node()).budget(use);
     }
 
     private Reservation exhaust(Use use) {

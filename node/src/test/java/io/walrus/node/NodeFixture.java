@@ -2,6 +2,7 @@ package io.walrus.node;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.walrus.node.task.NodeMemory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -82,5 +83,14 @@ public final class NodeFixture implements AutoCloseable {
         } catch (InterruptedException | java.util.concurrent.TimeoutException late) {
             throw new IllegalStateException(late);
         }
+    }
+
+    /** Stops a node without handing its topics over. */
+    static Future<Void> stopAtOnce(WalrusNode node) {
+        return node.stopAtOnce();
+    }
+
+    static NodeMemory memoryOf(WalrusNode node) {
+        return node.memory();
     }
 }

@@ -73,7 +73,7 @@ final class RaftTlsTest {
     void close() {
         transportLog.detachAppender(appender);
         transportLog.setLevel(null);
-        nodes.values().forEach(node -> NodeFixture.await(node.stopAtOnce()));
+        nodes.values().forEach(node -> NodeFixture.await(NodeFixture.stopAtOnce(node)));
         NodeFixture.await(vertx.close());
     }
 

@@ -59,8 +59,8 @@ final class RaisedReplicasTest {
                 Awaitility.await().until(() -> withOneReplica(one.node()).isEmpty());
                 assertThat(raw.ask("PUT orders second")).isEqualTo("OK");
                 assertThat(raw.ask("GET orders")).isEqualTo("OK first");
-                NodeFixture.await(two.node().stopAtOnce());
-                NodeFixture.await(one.node().stopAtOnce());
+                NodeFixture.await(NodeFixture.stopAtOnce(two.node()));
+                NodeFixture.await(NodeFixture.stopAtOnce(one.node()));
             }
         }
     }

@@ -38,7 +38,7 @@ final class SevenNodesTest {
     @AfterEach
     void stopNodes() {
         NodeFixture.await(
-                Future.join(nodes.stream().map(WalrusNode::stopAtOnce).toList())
+                Future.join(nodes.stream().map(NodeFixture::stopAtOnce).toList())
                         .eventually(vertx::close));
     }
 

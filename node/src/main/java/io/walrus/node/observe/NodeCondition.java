@@ -3,9 +3,11 @@ package io.walrus.node.observe;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.task.Stalls;
 import io.walrus.protocol.HealthCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
@@ -149,12 +151,18 @@ public record NodeCondition(
                         .getJsonArray("longest", new JsonArray());
         faults.addAll(
                 LocalFaults.ofStalls(
-                        id,
-                        stalls.stream()
-                                .map(row -> ReplicaReports.stallIn((JsonObject) row))
-                                .toList()));
+                        id, stalls.stream().map(row -> stallIn((JsonObject) row)).toList()));
         long lagging =
                 metrics.getJsonObject("replicas", new JsonObject()).getLong("lagging_segments", 0L);
         return new NodeCondition(id, leader, leader > 0, lagging, faults, false);
+    }
+
+    private static Stalls.Stall stallIn(JsonObject row) {
+        return new Stalls.Stall(
+                Stalls.Kind.valueOf(row.getString("operation").toUpperCase(Locale.ROOT)),
+                row.getString("topic"),
+                row.getInteger("segment"),
+                row.getLong("millis"),
+                row.getString("cause"));
     }
 }

@@ -3,7 +3,6 @@ package io.walrus.node.observe;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
@@ -12,7 +11,6 @@ import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Stalls;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /** The holders of each segment and the missing replicas, as JSON. Any thread; no I/O. */
@@ -70,16 +68,6 @@ public final class ReplicaReports {
                     .put("cause", stall.cause());
         }
         return stalled;
-    }
-
-    /** Reads one row of {@link #stalled} from another node's METRICS. */
-    static Stalls.Stall stallIn(JsonObject row) {
-        return new Stalls.Stall(
-                Stalls.Kind.valueOf(row.getString("operation").toUpperCase(Locale.ROOT)),
-                row.getString("topic"),
-                row.getInteger("segment"),
-                row.getLong("millis"),
-                row.getString("cause"));
     }
 
     /** Adds the state of this node's disk and clock to METRICS. */

@@ -2,6 +2,7 @@ package io.walrus.node.storage;
 
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -12,15 +13,15 @@ final class HeldStreams {
 
     private HeldStreams() {}
 
-    static Set<StoredTopic> topics(Wal wal, ReplicaStore replicas) {
+    static Set<StoredTopic> topics(Wal wal, Collection<StoredSegment> damaged) {
         var held = new HashSet<StoredTopic>();
-        replicas.damaged().forEach(segment -> held.add(segment.topic()));
+        damaged.forEach(segment -> held.add(segment.topic()));
         wal.topics().forEach(stream -> SegmentStreams.topicOf(stream).ifPresent(held::add));
         return held;
     }
 
-    static Set<StoredSegment> segments(Wal wal, ReplicaStore replicas) {
-        var held = new HashSet<>(replicas.damaged());
+    static Set<StoredSegment> segments(Wal wal, Collection<StoredSegment> damaged) {
+        var held = new HashSet<>(damaged);
         wal.topics().forEach(stream -> SegmentStreams.segmentOf(stream).ifPresent(held::add));
         return held;
     }

@@ -9,6 +9,9 @@ import java.util.function.Consumer;
 /** An append in the queue of a segment's writer, with the time at which it came. */
 final class QueuedAppend {
 
+    /** Copying more would keep an event loop from its other connections. */
+    static final int AT_ONCE_BYTES_MAX = 16 << 10;
+
     final AppendRequest request;
     final AppendPipeline pipeline;
 

@@ -81,7 +81,7 @@ final class ReplicaWriter {
         }
         try {
             boolean isNext = queue.isEmpty() && !isFenced && offset == next;
-            return isNext && QueuedAppend.bytesOf(entries) <= SegmentWriter.AT_ONCE_BYTES_MAX
+            return isNext && QueuedAppend.bytesOf(entries) <= QueuedAppend.AT_ONCE_BYTES_MAX
                     ? wal.tryAppendBatchAsync(stream, entries, appendedAt)
                             .map(appended -> appended(entries, appended))
                             .orElse(null)

@@ -303,12 +303,12 @@ public final class SegmentStore {
 
     /** Topics that have a segment or a cursor here. */
     public Set<StoredTopic> topics() {
-        return HeldStreams.topics(wal, replicas);
+        return HeldStreams.topics(wal, replicas.damaged());
     }
 
     /** The segments of which anything is here, if only a record of damage. */
     public Set<StoredSegment> segments() {
-        return HeldStreams.segments(wal, replicas);
+        return HeldStreams.segments(wal, replicas.damaged());
     }
 
     /** The sizes of those of the segments that have a whole copy here. */

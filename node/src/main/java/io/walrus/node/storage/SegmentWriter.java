@@ -32,9 +32,6 @@ import java.util.function.Supplier;
  */
 final class SegmentWriter {
 
-    /** Copying more would keep an event loop from its other connections. */
-    static final int AT_ONCE_BYTES_MAX = 16 << 10;
-
     private static final int READ_AT_ONCE_BYTES_MAX = 64 << 10;
 
     /** A lease that is late for two seconds is lost. */
@@ -212,7 +209,7 @@ final class SegmentWriter {
     private void writeOrSchedule() {
         if (draining.compareAndSet(false, true)) {
             QueuedAppend next = queue.peek();
-            if (next == null || next.bytes <= AT_ONCE_BYTES_MAX) {
+            if (next == null || next.bytes <= QueuedAppend.AT_ONCE_BYTES_MAX) {
                 drain(false);
             } else {
                 workers.execute(() -> drain(true));

@@ -74,7 +74,7 @@ final class WriteOnCallersThreadTest {
         held = new ArrayDeque<>();
         var outcomes = new ArrayList<AppendOutcome>();
         for (int i = 0; i < ENTRIES; i++) {
-            append(i % 50 == 7 ? SegmentWriter.AT_ONCE_BYTES_MAX + 1 : 100, outcomes);
+            append(i % 50 == 7 ? QueuedAppend.AT_ONCE_BYTES_MAX + 1 : 100, outcomes);
             if (i % 10 == 9) {
                 runHeld();
                 assertThat(outcomes).hasSize(i + 1);
