@@ -350,7 +350,7 @@
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <minimizeJar>true</minimizeJar>
               <entryPoints>
-                <entryPoint>io.walrus.node.kafka.KafkaListener</entryPoint>
+                <entryPoint>io.walrus.node.adapter.kafka.KafkaListener</entryPoint>
               </entryPoints>
               <artifactSet>
                 <includes>
@@ -364,7 +364,7 @@
                 <filter>
                   <artifact>io.walrus:walrus-node</artifact>
                   <includes>
-                    <include>io/walrus/node/kafka/**</include>
+                    <include>io/walrus/node/adapter/kafka/**</include>
                   </includes>
                 </filter>
                 <filter>
@@ -381,7 +381,7 @@
               </filters>
               <relocations>
                 <relocation>
-                  <pattern>io.walrus.node.kafka</pattern>
+                  <pattern>io.walrus.node.adapter.kafka</pattern>
                   <shadedPattern>io.walrus.kafka</shadedPattern>
                 </relocation>
                 <relocation>
@@ -459,7 +459,7 @@
                 <filter>
                   <artifact>io.walrus:walrus-node</artifact>
                   <excludes>
-                    <exclude>io/walrus/node/kafka/**</exclude>
+                    <exclude>io/walrus/node/adapter/kafka/**</exclude>
                   </excludes>
                 </filter>
                 <!-- The native code of Kafka's codecs, for Linux, macOS and Windows on x86-64 and arm64. -->

@@ -33,7 +33,7 @@
       <outputDirectory>META-INF/licenses</outputDirectory>
     </fileSet>
     <fileSet>
-      <directory>src/main/resources/io/walrus/node/console</directory>
+      <directory>src/main/resources/io/walrus/node/adapter/console</directory>
       <outputDirectory>META-INF/licenses/uPlot</outputDirectory>
       <includes>
         <include>*LICENSE*</include>

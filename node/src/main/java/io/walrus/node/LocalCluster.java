@@ -2,7 +2,7 @@ package io.walrus.node;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.walrus.node.wiring.StartFailure;
+import io.walrus.node.assembly.StartFailure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package io.walrus.node;
 
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.WalrusCommandLine;
+import io.walrus.node.assembly.StartFailure;
 import io.walrus.node.command.NodeCommands;
-import io.walrus.node.logging.LoggingBackend;
-import io.walrus.node.wiring.StartFailure;
+import io.walrus.node.task.logging.LoggingBackend;
 import java.util.Map;
 import java.util.OptionalInt;
 

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import io.walrus.node.observe.RegistryMetrics;
+import io.walrus.node.observe.metrics.RegistryMetrics;
 import java.time.Duration;
 import java.util.Objects;
 

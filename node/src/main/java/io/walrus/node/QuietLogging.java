@@ -3,7 +3,7 @@ package io.walrus.node;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.core.spi.ContextAwareBase;
-import io.walrus.node.logging.NodeLogging;
+import io.walrus.node.task.logging.NodeLogging;
 import java.util.stream.Stream;
 
 /**

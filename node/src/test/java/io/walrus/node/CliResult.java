@@ -15,17 +15,18 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** The result of running the command line in this process, as the main class runs it. */
-record CliResult(int exitCode, String out, String err, boolean tookFastPath) {
+public record CliResult(int exitCode, String out, String err, boolean tookFastPath) {
 
     /**
      * @param line the arguments, separated by single spaces; empty for the prompt
      */
-    static CliResult of(String address, String line, String input) {
+    public static CliResult of(String address, String line, String input) {
         return of(address, line, input, new ByteArrayOutputStream());
     }
 
     /** Likewise, for a test that watches the output while the command runs. */
-    static CliResult of(String address, String line, String input, ByteArrayOutputStream out) {
+    public static CliResult of(
+            String address, String line, String input, ByteArrayOutputStream out) {
         var err = new ByteArrayOutputStream();
         var streams =
                 new CliStreams(
@@ -56,19 +57,19 @@ record CliResult(int exitCode, String out, String err, boolean tookFastPath) {
         return new CliResult(exitCode, out.toString(UTF_8), err.toString(UTF_8), fast.isPresent());
     }
 
-    CliResult succeeded() {
+    public CliResult succeeded() {
         assertThat(exitCode).as(err).isZero();
         return this;
     }
 
     /** Checks the exit code of a failure, and returns its message. */
-    String failedWith(int expected) {
+    public String failedWith(int expected) {
         assertThat(exitCode).as(err).isEqualTo(expected);
         return err;
     }
 
     /** The lines of a successful run, with a single space between columns. */
-    List<String> rows() {
+    public List<String> rows() {
         return succeeded().out.lines().map(row -> row.strip().replaceAll("[ \t]+", " ")).toList();
     }
 }

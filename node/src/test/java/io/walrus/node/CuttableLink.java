@@ -5,26 +5,27 @@ import io.walrus.client.CommandTransport;
 import io.walrus.client.Place;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
+import io.walrus.node.client.ConsumerFixture;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 
 /** A client whose requests fail while the test has cut it off from the node. */
-final class CuttableLink implements CommandTransport {
+public final class CuttableLink implements CommandTransport {
 
-    final WalrusClient client;
+    public final WalrusClient client;
     private final WalrusClient direct;
     private volatile boolean isCut;
 
-    CuttableLink(ConsumerFixture app) {
+    public CuttableLink(ConsumerFixture app) {
         direct = app.client;
         client = WalrusClient.over(app.vertx, this);
     }
 
-    void cut() {
+    public void cut() {
         isCut = true;
     }
 
-    void restore() {
+    public void restore() {
         isCut = false;
     }
 

@@ -10,10 +10,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** What an operator does to the folders of a stopped node. */
-final class Folders {
+public final class Folders {
     private Folders() {}
 
-    static Path copy(Path from, Path to) throws IOException {
+    public static Path copy(Path from, Path to) throws IOException {
         try (Stream<Path> paths = Files.walk(from)) {
             for (Path path : paths.toList()) {
                 Files.copy(path, to.resolve(from.relativize(path)));
@@ -22,7 +22,7 @@ final class Folders {
         return to;
     }
 
-    static void delete(Path folder) throws IOException {
+    public static void delete(Path folder) throws IOException {
         try (Stream<Path> paths = Files.walk(folder)) {
             for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(path);
@@ -30,13 +30,13 @@ final class Folders {
         }
     }
 
-    static void restore(Path backup, Path folder) throws IOException {
+    public static void restore(Path backup, Path folder) throws IOException {
         delete(folder);
         copy(backup, folder);
     }
 
     /** Returns a hash of each file, except the metadata's lock, which names its last holder. */
-    static Map<Path, Integer> hashes(Path folder) throws IOException {
+    public static Map<Path, Integer> hashes(Path folder) throws IOException {
         Map<Path, Integer> hashes = new TreeMap<>();
         try (Stream<Path> paths = Files.walk(folder)) {
             for (Path file : paths.filter(Files::isRegularFile).toList()) {

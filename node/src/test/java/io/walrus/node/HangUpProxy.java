@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Stands in front of a port and hangs up: each connection passes all requests on, and so many bytes
  * of replies; the replies behind them are lost.
  */
-final class HangUpProxy implements AutoCloseable {
+public final class HangUpProxy implements AutoCloseable {
 
     private final int target;
     private final int replyBytesMax;
@@ -22,7 +22,7 @@ final class HangUpProxy implements AutoCloseable {
     /**
      * @param replyBytesMax after so many bytes of replies a connection ends
      */
-    HangUpProxy(int target, int replyBytesMax) {
+    public HangUpProxy(int target, int replyBytesMax) {
         this.target = target;
         this.replyBytesMax = replyBytesMax;
         try {
@@ -33,11 +33,11 @@ final class HangUpProxy implements AutoCloseable {
         daemon(this::listen);
     }
 
-    String address() {
+    public String address() {
         return "127.0.0.1:" + server.getLocalPort();
     }
 
-    int hangUps() {
+    public int hangUps() {
         return hangUps.get();
     }
 

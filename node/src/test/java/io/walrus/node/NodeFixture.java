@@ -86,11 +86,11 @@ public final class NodeFixture implements AutoCloseable {
     }
 
     /** Stops a node without handing its topics over. */
-    static Future<Void> stopAtOnce(WalrusNode node) {
+    public static Future<Void> stopAtOnce(WalrusNode node) {
         return node.stopAtOnce();
     }
 
-    static NodeMemory memoryOf(WalrusNode node) {
+    public static NodeMemory memoryOf(WalrusNode node) {
         return node.memory();
     }
 }

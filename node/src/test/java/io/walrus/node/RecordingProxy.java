@@ -8,29 +8,29 @@ import io.vertx.core.net.NetSocket;
 import java.nio.charset.StandardCharsets;
 
 /** Forwards connections to a loopback port, and records the bytes of both directions. */
-final class RecordingProxy {
+public final class RecordingProxy {
     private final NetClient client;
     private final NetServer server;
     private final int target;
     private final StringBuilder recorded = new StringBuilder();
 
-    RecordingProxy(Vertx vertx, int target) {
+    public RecordingProxy(Vertx vertx, int target) {
         this.target = target;
         this.client = vertx.createNetClient();
         this.server = vertx.createNetServer().connectHandler(this::accept);
         NodeFixture.await(server.listen(0, "127.0.0.1"));
     }
 
-    int port() {
+    public int port() {
         return server.actualPort();
     }
 
-    int target() {
+    public int target() {
         return target;
     }
 
     /** Returns the traffic since the previous call, with one character per byte. */
-    synchronized String take() {
+    public synchronized String take() {
         String traffic = recorded.toString();
         recorded.setLength(0);
         return traffic;

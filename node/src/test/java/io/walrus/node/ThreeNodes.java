@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * Three real nodes in this JVM, on free ports, for one test. Rebalancing is off unless the test
  * turns it on, because it moves leaders and adds segments at any time.
  */
-final class ThreeNodes implements AutoCloseable {
+public final class ThreeNodes implements AutoCloseable {
 
     /** Copying, deleting and rolling over begin with a check, which a test need not wait for. */
     private static final long MONITOR_MILLIS = 100;
@@ -29,7 +29,7 @@ final class ThreeNodes implements AutoCloseable {
         this.dir = dir;
     }
 
-    static ThreeNodes start(Path dir, Consumer<NodeOptions.Draft> change) {
+    public static ThreeNodes start(Path dir, Consumer<NodeOptions.Draft> change) {
         var three = new ThreeNodes(dir);
         try {
             Consumer<NodeOptions.Draft> defaults =
@@ -52,40 +52,40 @@ final class ThreeNodes implements AutoCloseable {
         }
     }
 
-    static ThreeNodes start(Path dir) {
+    public static ThreeNodes start(Path dir) {
         return start(dir, draft -> {});
     }
 
-    WalrusNode node(int id) {
+    public WalrusNode node(int id) {
         return nodes.get(id - 1);
     }
 
-    RawClient connect(int id) {
+    public RawClient connect(int id) {
         return RawClient.connect(node(id).clientPort());
     }
 
-    void stop(int id) {
+    public void stop(int id) {
         NodeFixture.await(node(id).stop());
     }
 
     /** Starts the stopped node again, as another object on the same directory and ports. */
-    void startAgain(int id) {
+    public void startAgain(int id) {
         NodeFixture.await(startAgainQuietly(id));
     }
 
     /** Likewise, for a node that needs others to become ready. */
-    Future<WalrusNode> startAgainQuietly(int id) {
+    public Future<WalrusNode> startAgainQuietly(int id) {
         nodes.set(id - 1, WalrusNode.create(vertx, node(id).options()));
         return node(id).start();
     }
 
     /** Stops the node without handing anything over. */
-    void stopAtOnce(int id) {
+    public void stopAtOnce(int id) {
         NodeFixture.await(node(id).stopAtOnce());
     }
 
     /** Stops the node as a crash would, and removes all of its files. */
-    void wipe(int id) {
+    public void wipe(int id) {
         NodeFixture.await(node(id).stopAtOnce());
         try (Stream<Path> all = Files.walk(dir.resolve("node" + id))) {
             for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {

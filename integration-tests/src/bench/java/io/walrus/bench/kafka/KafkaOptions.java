@@ -92,7 +92,7 @@ final class KafkaOptions {
         }
         // Transactions, compression and compaction belong to the same release.
         baselineRunsAllRows =
-                baseline.filter(build -> build.hasPackage("io.walrus.node.transaction"))
+                baseline.filter(build -> build.hasPackage("io.walrus.cli.transaction"))
                         .isPresent();
     }
 

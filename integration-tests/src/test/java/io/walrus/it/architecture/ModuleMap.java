@@ -70,57 +70,70 @@ final class ModuleMap {
             cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol text
             cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction cli.transfer text
 
-            node.tls                : text
-            node.access             : protocol text
+            node.security.tls       : text
+            node.security.access    : protocol text
             node.task               : protocol text wal.time
-            node.demo               : client protocol
-            node.logging            : node.task text
-            node.options            : metadata text wal
-            node.directory          : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
-            node.storage            : metadata metadata.lease node.task protocol wal
-            node.peer               : client metadata metadata.raft.transport node.task protocol
-            node.segment            : metadata metadata.lease node.storage node.task protocol wal
-            node.upgrade            : metadata node.segment node.task protocol
-            node.wait               : metadata node.peer node.task protocol
-            node                    : metadata metadata.raft metadata.raft.classpath node.logging node.options wal
+            node.command.demo       : client protocol
+            node.task.logging       : node.task text
+            node.assembly.options   : metadata text wal
+            node.assembly.directory : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
+            node.storage.format     : metadata metadata.lease node.task protocol wal
+            node.storage.engine     : metadata metadata.lease node.storage.format node.task protocol wal
+            node.storage.producer   : metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
+            node.storage.packed     : metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
+            node.storage.copy       : metadata metadata.lease node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
+            node.storage.write      : metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
+            node.storage.read       : metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.write protocol wal
+            node.storage            : metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.read node.storage.write node.task protocol wal
+            node.routing.peer       : client metadata metadata.raft.transport node.task protocol
+            node.segment            : metadata metadata.lease node.storage.* node.task protocol wal
+            node.operation.upgrade  : metadata node.segment node.task protocol
+            node.operation.wait     : metadata node.routing.peer node.task protocol
+            node                    : metadata metadata.raft metadata.raft.classpath node.assembly.options node.task.logging wal
             node.junit              : client node
-            node.read               : metadata metadata.lease node.peer node.segment node.storage node.task protocol
-            node.replica            : metadata metadata.lease node.peer node.segment node.storage node.task protocol wal
-            node.retention          : metadata metadata.lease node.peer node.read node.segment node.storage node.task protocol
-            node.compaction         : metadata metadata.lease node.read node.replica node.retention node.segment node.storage node.task protocol
-            node.topic              : metadata node.replica node.retention node.segment node.storage node.task node.upgrade protocol text
-            node.participant        : metadata node.segment node.storage node.task protocol
-            node.append             : metadata metadata.lease node.participant node.peer node.read node.segment node.storage node.task node.upgrade node.wait protocol
-            node.cursor             : metadata node.coordinator node.plane node.read node.replica node.routing node.segment node.storage node.task node.topic node.upgrade protocol
-            node.backup             : metadata metadata.lease node.append node.cursor node.peer node.read node.replica node.segment node.storage node.task node.upgrade protocol
-            node.coordinator        : metadata metadata.lease node.append node.read node.segment node.storage node.task node.topic protocol
-            node.commit             : metadata node.coordinator node.participant node.segment node.storage node.upgrade protocol
-            node.group              : client metadata node.append node.coordinator node.participant node.read node.segment node.storage node.task node.topic protocol
-            node.plane              : client metadata node.append node.commit node.group node.read node.segment node.storage node.task node.topic protocol
-            node.routing            : client metadata metadata.lease node.append node.commit node.group node.peer node.plane node.read node.segment node.storage node.task node.topic node.wait protocol
-            node.transaction        : client metadata node.coordinator node.participant node.plane node.routing node.segment node.storage node.task node.topic protocol
-            node.maintenance        : metadata node.append node.compaction node.coordinator node.cursor node.group node.participant node.peer node.plane node.replica node.retention node.routing node.segment node.storage node.task node.wait
-            node.verb               : client metadata metadata.lease node.append node.backup node.commit node.cursor node.group node.maintenance node.participant node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.transaction node.upgrade node.wait protocol
-            node.wiring.data        : metadata metadata.lease node.append node.backup node.commit node.compaction node.coordinator node.cursor node.group node.maintenance node.participant node.peer node.plane node.read node.replica node.retention node.routing node.segment node.storage node.task node.topic node.transaction node.verb node.wait protocol
-            node.membership         : metadata metadata.lease metadata.raft node.segment node.upgrade node.verb node.wiring.data protocol
-            node.observe            : client metadata metadata.raft node.commit node.compaction node.coordinator node.group node.participant node.peer node.plane node.read node.retention node.segment node.storage node.task node.transaction node.wiring.data protocol text wal
-            node.doctor             : node.observe node.storage text wal
-            node.console            : metadata node.access node.observe node.participant node.plane node.segment node.storage node.task protocol
-            node.protocol           : client metadata node.access node.append node.membership node.observe node.peer node.plane node.segment node.storage node.task node.verb protocol
-            node.spi                : metadata metadata.lease metadata.raft node.access node.observe node.protocol node.storage node.task node.wiring.data
-            node.kafka.api          : metadata metadata.lease metadata.raft node.plane node.spi node.storage node.task node.transaction node.wiring.data protocol
-            node.kafka.data         : client metadata node.append node.kafka.api node.participant node.plane node.read node.segment node.spi node.storage node.task node.transaction node.wait node.wiring.data protocol
-            node.kafka.group        : metadata node.commit node.coordinator node.kafka.api node.plane node.segment node.spi node.storage node.task node.topic node.transaction node.wait node.wiring.data protocol
-            node.kafka.transaction  : metadata node.kafka.api node.kafka.group node.segment node.storage node.task node.transaction protocol
-            node.kafka.admin        : client metadata metadata.raft node.kafka.api node.kafka.group node.plane node.protocol node.retention node.segment node.spi node.storage node.task node.topic node.upgrade node.wiring.data protocol
-            node.security           : node node.access node.observe node.tls text
-            node.kafka              : metadata metadata.lease node.access node.kafka.admin node.kafka.api node.kafka.data node.kafka.group node.kafka.transaction node.observe node.protocol node.spi node.storage node.task node.wiring.data text
-            node.command            : cli metadata metadata.codec metadata.raft node node.access node.demo node.directory node.doctor node.logging node.observe node.options node.spi node.storage node.task protocol text wal wal.tool
-            node.wiring             : metadata metadata.lease metadata.raft metadata.raft.classpath node node.access node.commit node.compaction node.console node.directory node.group node.maintenance node.membership node.observe node.options node.peer node.plane node.protocol node.replica node.retention node.routing node.security node.segment node.spi node.storage node.task node.transaction node.upgrade node.verb node.wiring.data protocol text wal
-            node.LocalCluster       : node.wiring
-            node.NodeMeters         : node.observe node.wiring
-            node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.observe node.protocol node.storage node.task node.wiring wal
-            node.NodeMain           : cli node.command node.logging node.wiring
+            node.operation.read     : metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol
+            node.segment.replica    : metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol wal
+            node.segment.retention  : metadata metadata.lease node.operation.read node.routing.peer node.segment node.storage.* node.task protocol
+            node.segment.compaction : metadata metadata.lease node.operation.read node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol
+            node.operation.topic    : metadata node.operation.upgrade node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol text
+            node.operation.transaction.participant : metadata node.segment node.storage.* node.task protocol
+            node.operation.append   : metadata metadata.lease node.operation.read node.operation.transaction.participant node.operation.upgrade node.operation.wait node.routing.peer node.segment node.storage.* node.task protocol
+            node.operation.cursor   : metadata node.operation.coordinator node.operation.read node.operation.topic node.operation.upgrade node.plane node.routing node.segment node.segment.replica node.storage.* node.task protocol
+            node.operation.backup   : metadata metadata.lease node.operation.append node.operation.cursor node.operation.read node.operation.upgrade node.routing.peer node.segment node.segment.replica node.storage.* node.task protocol
+            node.operation.coordinator : metadata metadata.lease node.operation.append node.operation.read node.operation.topic node.segment node.storage.* node.task protocol
+            node.operation.kafkagroup : metadata node.operation.coordinator node.operation.transaction.participant node.operation.upgrade node.segment node.storage.* protocol
+            node.operation.group    : client metadata node.operation.append node.operation.coordinator node.operation.read node.operation.topic node.operation.transaction.participant node.segment node.storage.* node.task protocol
+            node.plane              : client metadata node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.segment node.storage.* node.task protocol
+            node.routing            : client metadata metadata.lease node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.wait node.plane node.routing.peer node.segment node.storage.* node.task protocol
+            node.operation.transaction : client metadata node.operation.coordinator node.operation.topic node.operation.transaction.participant node.plane node.routing node.segment node.storage.* node.task protocol
+            node.assembly.maintenance : metadata node.operation.append node.operation.coordinator node.operation.cursor node.operation.group node.operation.transaction.participant node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task
+            node.adapter.verb       : client metadata metadata.lease node.assembly.maintenance node.operation.append node.operation.backup node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol
+            node.assembly.data      : metadata metadata.lease node.adapter.verb node.assembly.maintenance node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task protocol
+            node.assembly.membership : metadata metadata.lease metadata.raft node.adapter.verb node.assembly.data node.operation.upgrade node.segment protocol
+            node.observe            : client metadata metadata.raft node.operation.read protocol text wal
+            node.observe.health     : client metadata metadata.raft node.assembly.data node.observe node.operation.coordinator node.plane node.segment.compaction node.storage.* node.task protocol text wal
+            node.observe.status     : client metadata metadata.raft node.assembly.data node.observe node.observe.health node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.routing.peer node.segment.compaction node.segment.retention node.storage.* node.task protocol text wal
+            node.observe.event      : client metadata metadata.raft node.observe protocol text wal
+            node.observe.metrics    : client metadata metadata.raft node.observe.event node.observe.health node.observe.status node.operation.group node.operation.transaction node.segment.compaction node.storage.* node.task protocol text wal
+            node.observe.report     : client metadata metadata.raft node.observe node.observe.health node.observe.status node.storage.* node.task protocol text wal
+            node.observe.page       : client metadata metadata.raft node.observe node.observe.event node.observe.health node.observe.metrics node.observe.report node.observe.status node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.operation.transaction.participant node.plane node.segment node.storage.* node.task protocol text wal
+            node.command.doctor     : node.observe.* node.storage.* text wal
+            node.adapter.console    : metadata node.observe.* node.operation.transaction.participant node.plane node.security.access node.segment node.storage.* node.task protocol
+            node.adapter.tcp        : client metadata node.adapter.verb node.assembly.membership node.observe.* node.operation.append node.plane node.routing.peer node.security.access node.segment node.storage.* node.task protocol
+            node.adapter.spi        : metadata metadata.lease metadata.raft node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task
+            node.adapter.kafka.api  : metadata metadata.lease metadata.raft node.adapter.spi node.assembly.data node.operation.transaction node.plane node.storage.* node.task protocol
+            node.adapter.kafka.data : client metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.append node.operation.read node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.segment node.storage.* node.task protocol
+            node.adapter.kafka.group : metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.coordinator node.operation.kafkagroup node.operation.topic node.operation.transaction node.operation.wait node.plane node.segment node.storage.* node.task protocol
+            node.adapter.kafka.transaction : metadata node.adapter.kafka.api node.adapter.kafka.group node.operation.transaction node.segment node.storage.* node.task protocol
+            node.adapter.kafka.admin : client metadata metadata.raft node.adapter.kafka.api node.adapter.kafka.group node.adapter.spi node.adapter.tcp node.assembly.data node.operation.topic node.operation.upgrade node.plane node.segment node.segment.retention node.storage.* node.task protocol
+            node.security           : node node.observe.* node.security.access node.security.tls text
+            node.adapter.kafka      : metadata metadata.lease node.adapter.kafka.admin node.adapter.kafka.api node.adapter.kafka.data node.adapter.kafka.group node.adapter.kafka.transaction node.adapter.spi node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task text
+            node.command            : cli metadata metadata.codec metadata.raft node node.adapter.spi node.assembly.directory node.assembly.options node.command.demo node.command.doctor node.observe.* node.security.access node.storage.* node.task node.task.logging protocol text wal wal.tool
+            node.assembly           : metadata metadata.lease metadata.raft metadata.raft.classpath node node.adapter.console node.adapter.spi node.adapter.tcp node.adapter.verb node.assembly.data node.assembly.directory node.assembly.maintenance node.assembly.membership node.assembly.options node.observe.* node.operation.group node.operation.kafkagroup node.operation.transaction node.operation.upgrade node.plane node.routing node.routing.peer node.security node.security.access node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task protocol text wal
+            node.LocalCluster       : node.assembly
+            node.NodeMeters         : node.assembly node.observe.*
+            node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.adapter.tcp node.assembly node.observe.* node.storage.* node.task wal
+            node.NodeMain           : cli node.assembly node.command node.task.logging
             """;
 
     private ModuleMap() {}
@@ -138,6 +151,22 @@ final class ModuleMap {
                                     .forEach(name -> allowed.add("io.walrus." + name));
                             dependencies.put("io.walrus." + columns[0].trim(), allowed);
                         });
+        dependencies.replaceAll((name, allowed) -> expanded(allowed, dependencies.keySet()));
         return dependencies;
+    }
+
+    /** A name that ends in {@code .*} stands for that package and all below it. */
+    private static Set<String> expanded(Set<String> allowed, Set<String> packages) {
+        var all = new TreeSet<String>();
+        for (String name : allowed) {
+            if (name.endsWith(".*")) {
+                packages.stream()
+                        .filter(one -> (one + ".").startsWith(name.replace("*", "")))
+                        .forEach(all::add);
+            } else {
+                all.add(name);
+            }
+        }
+        return all;
     }
 }

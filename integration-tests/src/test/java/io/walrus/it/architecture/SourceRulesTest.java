@@ -22,7 +22,7 @@ class SourceRulesTest {
     /** Packages and classes that may print to the terminal. */
     private static final Pattern MAY_PRINT =
             Pattern.compile(
-                    "/io/walrus/(cli|node/demo|wal/tool|bench)/|NodeMain|NodeLogging|/src/(test|bench)/");
+                    "/io/walrus/(cli|node/command/demo|wal/tool|bench)/|NodeMain|NodeLogging|/src/(test|bench)/");
 
     @Test
     void everyPackageIsDescribed() throws IOException {

@@ -10,7 +10,7 @@ import io.walrus.it.data.AcknowledgedEntries.Numbered;
 import io.walrus.it.data.AcknowledgedEntries.Topic;
 import io.walrus.it.data.AcknowledgedEntries.Trimmed;
 import io.walrus.metadata.codec.MetadataCodec;
-import io.walrus.node.directory.ClusterRecovery;
+import io.walrus.node.assembly.directory.ClusterRecovery;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.walrus.it.simulation;
 
-import io.walrus.node.peer.PeerTransport;
+import io.walrus.node.routing.peer.PeerTransport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -2,7 +2,7 @@ package io.walrus.it.simulation;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.storage.WriteFault;
+import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.wal.sim.DiskCall;
 import java.util.List;
 import java.util.function.BiConsumer;

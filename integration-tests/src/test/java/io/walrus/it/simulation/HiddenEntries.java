@@ -1,7 +1,7 @@
 package io.walrus.it.simulation;
 
-import io.walrus.node.storage.SegmentLog;
-import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.engine.SegmentLog;
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package io.walrus.it.simulation;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.walrus.node.commit.CommittedOffsets;
-import io.walrus.node.kafka.SocketlessListener;
+import io.walrus.node.adapter.kafka.SocketlessListener;
+import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

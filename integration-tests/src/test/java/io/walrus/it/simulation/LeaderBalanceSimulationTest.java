@@ -8,7 +8,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.topic.NewTopic;
+import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.SetKafkaAddress;
-import io.walrus.node.upgrade.Upgrades;
+import io.walrus.node.operation.upgrade.Upgrades;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

@@ -1,10 +1,10 @@
 package io.walrus.it.simulation;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.node.observe.HealthCheck;
-import io.walrus.node.observe.ReplicaCounts;
-import io.walrus.node.observe.TopicCensus;
-import io.walrus.node.observe.Verdict;
+import io.walrus.node.observe.health.Verdict;
+import io.walrus.node.observe.status.HealthCheck;
+import io.walrus.node.observe.status.ReplicaCounts;
+import io.walrus.node.observe.status.TopicCensus;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.HealthStatus;

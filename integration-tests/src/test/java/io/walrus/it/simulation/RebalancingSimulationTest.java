@@ -10,7 +10,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.Zones;
-import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.format.StoredSegment;
 import java.util.List;
 import java.util.Optional;
 

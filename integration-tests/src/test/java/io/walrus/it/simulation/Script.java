@@ -9,7 +9,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.node.storage.PackReport;
-import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.PackReport;
 import io.walrus.protocol.Command;
 import java.util.List;
 import java.util.Optional;

@@ -9,7 +9,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicKind;
-import io.walrus.node.storage.WriteFault;
+import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;

@@ -6,7 +6,7 @@ import static org.apache.kafka.common.protocol.Errors.OUT_OF_ORDER_SEQUENCE_NUMB
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
-import io.walrus.node.storage.ProducerEpoch;
+import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;

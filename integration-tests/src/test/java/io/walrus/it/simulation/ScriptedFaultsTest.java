@@ -9,7 +9,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.SegmentState;
-import io.walrus.node.observe.Verdict;
+import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;

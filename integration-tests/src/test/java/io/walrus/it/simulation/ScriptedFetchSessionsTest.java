@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
-import io.walrus.node.wait.Waiters;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import java.util.List;

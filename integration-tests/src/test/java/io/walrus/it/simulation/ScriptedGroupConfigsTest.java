@@ -3,7 +3,7 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.config.ConfigResource;

@@ -3,7 +3,7 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
-import io.walrus.node.storage.WriteFault;
+import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory.Use;
 import io.walrus.node.task.Reservation;

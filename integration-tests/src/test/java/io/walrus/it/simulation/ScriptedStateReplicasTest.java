@@ -8,7 +8,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.topic.NewTopic;
+import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.storage.SegmentLimits;
+import io.walrus.node.storage.write.SegmentLimits;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.TopicRecord;
 import java.time.Instant;

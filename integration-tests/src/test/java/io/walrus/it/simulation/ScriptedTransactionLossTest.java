@@ -9,7 +9,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicName;
-import io.walrus.node.commit.CommittedOffsets;
+import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;

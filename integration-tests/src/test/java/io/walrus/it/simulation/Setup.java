@@ -1,7 +1,7 @@
 package io.walrus.it.simulation;
 
-import io.walrus.node.compaction.CleanerOptions;
-import io.walrus.node.storage.PackOptions;
+import io.walrus.node.segment.compaction.CleanerOptions;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.format.StoredSegment;
 import java.util.Optional;
 import java.util.Set;
 

@@ -1,7 +1,7 @@
 package io.walrus.node.command;
 
 import io.walrus.node.NodeOptions;
-import io.walrus.node.doctor.DoctorReport;
+import io.walrus.node.command.doctor.DoctorReport;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.Map;

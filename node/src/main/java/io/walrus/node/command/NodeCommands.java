@@ -2,7 +2,7 @@ package io.walrus.node.command;
 
 import io.walrus.cli.CliStreams;
 import io.walrus.node.NodeOptions;
-import io.walrus.node.demo.DemoCommand;
+import io.walrus.node.command.demo.DemoCommand;
 import java.io.PrintStream;
 import java.util.Map;
 import java.util.function.BiFunction;

@@ -3,7 +3,7 @@ package io.walrus.node.command;
 import io.vertx.core.Vertx;
 import io.walrus.node.LocalCluster;
 import io.walrus.node.NodeOptions;
-import io.walrus.node.access.NewToken;
+import io.walrus.node.security.access.NewToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.walrus.node.command;
 
-import io.walrus.node.access.NewToken;
-import io.walrus.node.access.ScramUser;
+import io.walrus.node.security.access.NewToken;
+import io.walrus.node.security.access.ScramUser;
 import io.walrus.text.TextFile;
 import java.io.IOException;
 import java.io.PrintStream;

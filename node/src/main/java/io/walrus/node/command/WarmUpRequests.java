@@ -3,7 +3,7 @@ package io.walrus.node.command;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
-import io.walrus.node.spi.KafkaFrontEnd;
+import io.walrus.node.adapter.spi.KafkaFrontEnd;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import java.io.BufferedInputStream;

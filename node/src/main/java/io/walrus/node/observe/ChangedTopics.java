@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Collects the names of changed topics for one reader that compares successive views, so that it
  * need not visit every topic. Thread-safe.
  */
-final class ChangedTopics {
+public final class ChangedTopics {
 
     private static final int NAMES_MAX = 10_000;
 
@@ -23,7 +23,7 @@ final class ChangedTopics {
     private boolean isComplete;
     private @Nullable ClusterMetadata reported;
 
-    synchronized void onChange(ViewChange change) {
+    public synchronized void onChange(ViewChange change) {
         reported = change.view();
         isComplete &=
                 change.topics().filter(some -> names.size() + some.size() <= NAMES_MAX).isPresent();
@@ -37,7 +37,7 @@ final class ChangedTopics {
      * one. Changes are reported a moment after they are visible; until then, all topics are
      * compared.
      */
-    Collection<String> between(ClusterMetadata before, ClusterMetadata after) {
+    public Collection<String> between(ClusterMetadata before, ClusterMetadata after) {
         if (before.topics() == after.topics()) {
             return Set.of();
         }
@@ -57,7 +57,7 @@ final class ChangedTopics {
 
     /** Walks both views in the order of their names. They share the values of unchanged topics. */
     @SuppressWarnings("ReferenceEquality")
-    static Set<String> compare(ClusterMetadata before, ClusterMetadata after) {
+    public static Set<String> compare(ClusterMetadata before, ClusterMetadata after) {
         var differing = new TreeSet<String>();
         Iterator<TopicMetadata> earlier = before.topics().values().iterator();
         Iterator<TopicMetadata> later = after.topics().values().iterator();

@@ -2,7 +2,7 @@ package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.read.TopicOffsets;
+import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.ReadableEntries;
 import java.util.stream.Stream;
@@ -13,11 +13,11 @@ public final class ClientTopics {
     private ClientTopics() {}
 
     /** Partition 0 of each topic. */
-    static Stream<TopicMetadata> of(ClusterMetadata view) {
+    public static Stream<TopicMetadata> of(ClusterMetadata view) {
         return partitions(view).filter(partition -> partition.partition() == 0);
     }
 
-    static Stream<TopicMetadata> partitions(ClusterMetadata view) {
+    public static Stream<TopicMetadata> partitions(ClusterMetadata view) {
         return view.topics().values().stream().filter(partition -> !partition.isInternal());
     }
 

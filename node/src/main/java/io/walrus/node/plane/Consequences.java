@@ -2,7 +2,7 @@ package io.walrus.node.plane;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.walrus.node.topic.EndedGuarantee;
+import io.walrus.node.operation.topic.EndedGuarantee;
 import io.walrus.protocol.Retention;
 import java.util.List;
 import java.util.Locale;

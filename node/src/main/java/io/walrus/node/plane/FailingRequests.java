@@ -1,8 +1,8 @@
 package io.walrus.node.plane;
 
 import io.vertx.core.Future;
-import io.walrus.node.append.AppendListener;
-import io.walrus.node.append.AppendResult;
+import io.walrus.node.operation.append.AppendListener;
+import io.walrus.node.operation.append.AppendResult;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.Command;

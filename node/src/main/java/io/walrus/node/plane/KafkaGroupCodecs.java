@@ -2,8 +2,8 @@ package io.walrus.node.plane;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.walrus.node.commit.KafkaGroup;
-import io.walrus.node.commit.KafkaGroupSettings;
+import io.walrus.node.operation.kafkagroup.KafkaGroup;
+import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.walrus.node.plane;
 
-import io.walrus.node.commit.KafkaGroup;
+import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;

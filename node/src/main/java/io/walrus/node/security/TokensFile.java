@@ -1,7 +1,7 @@
 package io.walrus.node.security;
 
 import io.walrus.node.NodeOptions;
-import io.walrus.node.access.AccessRules;
+import io.walrus.node.security.access.AccessRules;
 import io.walrus.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;

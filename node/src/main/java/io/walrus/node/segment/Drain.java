@@ -4,7 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.storage.SegmentStore;
-import io.walrus.node.storage.WriteFault;
+import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.task.Ticker;
 import java.lang.System.Logger.Level;
 import java.util.List;

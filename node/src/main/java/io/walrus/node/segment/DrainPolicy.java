@@ -1,6 +1,6 @@
 package io.walrus.node.segment;
 
-import io.walrus.node.storage.WriteFault;
+import io.walrus.node.storage.engine.WriteFault;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

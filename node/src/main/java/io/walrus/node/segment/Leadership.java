@@ -1,6 +1,6 @@
 package io.walrus.node.segment;
 
-import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.format.StoredSegment;
 
 /**
  * One period in which a node leads a segment. An unused segment changes its leader without being

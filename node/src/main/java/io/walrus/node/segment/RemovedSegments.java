@@ -6,7 +6,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.SetAsideCopies;
-import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Ticker;
 import java.util.HashMap;
 import java.util.List;

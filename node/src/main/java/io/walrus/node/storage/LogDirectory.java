@@ -3,6 +3,7 @@ package io.walrus.node.storage;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.storage.format.StoredSegment;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

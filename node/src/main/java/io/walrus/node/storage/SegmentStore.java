@@ -1,12 +1,41 @@
 package io.walrus.node.storage;
 
-import static io.walrus.node.storage.SegmentStreams.streamOf;
+import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.copy.CursorLogs;
+import io.walrus.node.storage.copy.EntryFinder;
+import io.walrus.node.storage.copy.PackJob;
+import io.walrus.node.storage.copy.ReplicaStore;
+import io.walrus.node.storage.copy.SegmentSizes;
+import io.walrus.node.storage.engine.DamageRecord;
+import io.walrus.node.storage.engine.DiskWatch;
+import io.walrus.node.storage.engine.GradualSync;
+import io.walrus.node.storage.engine.HeldStreams;
+import io.walrus.node.storage.engine.ObservedEngine;
+import io.walrus.node.storage.engine.SegmentLog;
+import io.walrus.node.storage.engine.StorageObserver;
+import io.walrus.node.storage.engine.WriteFault;
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.SegmentStreams;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackOptions;
+import io.walrus.node.storage.packed.PackedSegments;
+import io.walrus.node.storage.packed.StoredLog;
+import io.walrus.node.storage.producer.ProducerTable;
+import io.walrus.node.storage.read.SegmentReads;
+import io.walrus.node.storage.read.WarmRanges;
+import io.walrus.node.storage.write.DurableQuorum;
+import io.walrus.node.storage.write.ReplicaFeed;
+import io.walrus.node.storage.write.SegmentWriter;
+import io.walrus.node.storage.write.SegmentWriters;
+import io.walrus.node.storage.write.StorageOptions;
+import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
@@ -218,7 +247,7 @@ public final class SegmentStore {
     }
 
     /** Stops all writers, waits for what is in flight, closes the engine; blocks. */
-    void close() {
+    public void close() {
         disk.stop();
         if (wal == null) {
             return;

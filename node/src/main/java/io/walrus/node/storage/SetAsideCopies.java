@@ -1,12 +1,15 @@
 package io.walrus.node.storage;
 
-import static io.walrus.node.storage.SegmentStreams.streamOf;
+import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.engine.HeldStreams;
+import io.walrus.node.storage.engine.SegmentLog;
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.wal.Wal;
 import java.util.Comparator;
 import java.util.List;

@@ -1,5 +1,12 @@
 package io.walrus.node.storage;
 
+import io.walrus.node.storage.copy.CursorLog;
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.SegmentStreams;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackedBlock;
+import io.walrus.node.storage.packed.StoredBlock;
 import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,7 @@ package io.walrus.node.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Vertx;
-import io.walrus.node.logging.NodeLogging;
+import io.walrus.node.task.logging.NodeLogging;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.json.JsonObject;
-import io.walrus.node.access.AccessGate;
-import io.walrus.node.access.AccessRules;
+import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.AccessRules;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

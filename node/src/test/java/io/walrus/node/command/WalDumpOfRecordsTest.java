@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.client.WalrusClient;
 import io.walrus.node.NodeFixture;
-import io.walrus.node.RawTransaction;
+import io.walrus.node.operation.transaction.RawTransaction;
 import io.walrus.node.storage.OpenStore;
-import io.walrus.node.storage.PackedWriter;
-import io.walrus.node.storage.StoredSegment;
-import io.walrus.node.storage.StoredTopic;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackedWriter;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;

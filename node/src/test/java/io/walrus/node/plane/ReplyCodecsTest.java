@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.node.commit.KafkaGroup;
-import io.walrus.node.commit.KafkaGroupSettings;
-import io.walrus.node.group.GroupReport;
-import io.walrus.node.group.GroupStatus;
+import io.walrus.node.operation.group.GroupReport;
+import io.walrus.node.operation.group.GroupStatus;
+import io.walrus.node.operation.kafkagroup.KafkaGroup;
+import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Map;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.walrus.metadata.SegmentId;
-import io.walrus.node.append.AppendResult;
+import io.walrus.node.operation.append.AppendResult;
 import io.walrus.node.segment.FakeMetadata;
-import io.walrus.node.storage.AppendRequest;
-import io.walrus.node.storage.ProducerSequence;
-import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;

@@ -12,7 +12,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.ViewChange;
-import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;

@@ -6,7 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.MetadataCommand.DeleteTopic;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.segment.FakeMetadata;
-import io.walrus.node.storage.AppendRequest;
+import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;

@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.net.SSLOptions;
 import io.walrus.node.NodeOptions;
-import io.walrus.node.PemFiles;
-import io.walrus.node.tls.TlsFiles;
-import io.walrus.node.tls.TlsSettings;
+import io.walrus.node.security.tls.TlsFiles;
+import io.walrus.node.security.tls.TlsSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

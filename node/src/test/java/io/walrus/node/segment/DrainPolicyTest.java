@@ -3,7 +3,7 @@ package io.walrus.node.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.segment.DrainPolicy.Facts;
-import io.walrus.node.storage.WriteFault;
+import io.walrus.node.storage.engine.WriteFault;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.SegmentStore;
-import io.walrus.node.storage.StoredSegment;
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Stalls;
 import java.nio.file.Path;

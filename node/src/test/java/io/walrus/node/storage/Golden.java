@@ -9,11 +9,11 @@ import java.util.HexFormat;
 import java.util.List;
 
 /** Reads the golden files of this package, which have one value in hexadecimal on each line. */
-final class Golden {
+public final class Golden {
 
     private Golden() {}
 
-    static List<byte[]> lines(String name) throws IOException {
+    public static List<byte[]> lines(String name) throws IOException {
         try (InputStream file = requireNonNull(Golden.class.getResourceAsStream(name))) {
             return new String(file.readAllBytes(), UTF_8)
                     .lines()

@@ -2,6 +2,12 @@ package io.walrus.node.storage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.walrus.node.storage.engine.AppendOutcome;
+import io.walrus.node.storage.engine.StorageObserver;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.AppendPipeline;
+import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;

@@ -1,0 +1,58 @@
+package io.walrus.node.adapter.tcp;
+
+import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.LossCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Passes a request to a data plane as a connection does, but without an event loop. */
+public final class SessionlessRequests {
+
+    private SessionlessRequests() {}
+
+    /** Serves appends that arrived in one socket read; each has its own consumer of the reply. */
+    public static void append(
+            DataPlaneWiring node,
+            List<Command> appends,
+            boolean isPeer,
+            List<Consumer<Reply>> answers) {
+        new AppendBatcher(
+                        node.dataPlane(),
+                        isPeer,
+                        false,
+                        (index, reply) -> answers.get(index).accept(reply),
+                        Runnable::run)
+                .start(List.copyOf(appends));
+    }
+
+    /**
+     * Serves one request.
+     *
+     * @param command an append, REGISTER, or any other request that is routed by its topic
+     * @param isPeer whether another node sent it
+     */
+    public static void dispatch(
+            DataPlaneWiring node, Command command, boolean isPeer, Consumer<Reply> answer) {
+        if (command.verb().group() == Verb.Group.APPEND) {
+            append(node, List.of(command), isPeer, List.of(answer));
+        } else if (command instanceof Command.Bulk bulk) {
+            BulkRequests.answer(
+                    bulk,
+                    (one, reply) -> node.router().ask(one, isPeer, () -> true, reply),
+                    answer);
+        } else if (command instanceof Command.OnTopic onTopic
+                && !(command instanceof Command.Register)
+                && !(command instanceof RecordCommand.WaitAny)
+                && !(command instanceof LossCommand)
+                && !(command.unpinned() instanceof BackupCommand)) {
+            node.router().ask(onTopic, isPeer, () -> true, answer);
+        } else {
+            node.verbs().answer(command, isPeer, () -> true, answer);
+        }
+    }
+}

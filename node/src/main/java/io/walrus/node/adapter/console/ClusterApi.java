@@ -1,0 +1,403 @@
+package io.walrus.node.adapter.console;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.observe.ClientTopics;
+import io.walrus.node.observe.page.ClusterQuery;
+import io.walrus.node.observe.page.HttpReports;
+import io.walrus.node.observe.page.Listing;
+import io.walrus.node.observe.page.TopicPages;
+import io.walrus.node.observe.page.TransactionPages;
+import io.walrus.node.operation.transaction.participant.PartitionStatus;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Failures;
+import io.walrus.protocol.TransactionCommand;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers the paths under {@code /api/v1/cluster/}, which cover the whole cluster. Requests arrive
+ * on the event loop, and their pages are built on worker threads.
+ *
+ * <ul>
+ *   <li>{@code overview} (with {@code after}): This node, the members, and the events after the
+ *       given number.
+ *   <li>{@code nodes}: The disk usage and rebalancing progress of each live node, and the placement
+ *       {@code warnings}.
+ *   <li>{@code topics}: A list of topics.
+ *   <li>{@code topic} (with {@code topic}): One topic with its settings.
+ *   <li>{@code partitions} (with {@code topic}): A list of the topic's partitions.
+ *   <li>{@code groups}, {@code kafka-groups}, {@code cursors}, {@code segments} (with {@code topic}
+ *       (optional)): A list for one topic, or for all.
+ *   <li>{@code group} (with {@code topic}, {@code group}): A list of the group's partitions, and
+ *       its {@code summary}.
+ *   <li>{@code kafka-group} (with {@code group}): A list of the Kafka group's partitions, its
+ *       {@code members} and its {@code summary}.
+ *   <li>{@code transactions}: A list of the unfinished transactions, oldest first.
+ *   <li>{@code transaction} (with {@code number}): The reply to {@link TransactionCommand.Show},
+ *       with its keys in camel case.
+ *   <li>{@code entries} (with {@code topic}, {@code partition}, {@code search}, and a start): The
+ *       {@code entries}, newest first, and the examined offsets from {@code from} up to but
+ *       excluding {@code to}.
+ *   <li>{@code search} (with {@code topic}, {@code search}, {@code next}): The matching {@code
+ *       entries} of all partitions, each with its {@code partition}. Unless the search is finished,
+ *       pass the returned {@code next} to continue it.
+ * </ul>
+ *
+ * <p>A list accepts {@code search} and {@code page}, which starts at 1, and returns up to 25 {@code
+ * rows}, as well as {@code matches}, {@code total} and {@code pages}. Every response has {@code
+ * problems}, the first five reasons why it is incomplete, and their total in {@code problemCount}.
+ * A row whose sums are lower bounds has {@code "complete": false}.
+ *
+ * <p>Without a start, {@code entries} reads backwards from the end. {@code before=OFFSET} reads
+ * backwards from there, and {@code since=OFFSET} reads backwards from the end to that offset.
+ * {@code from=OFFSET}, {@code time=MILLIS} and {@code segment=N&offset=N} read forwards.
+ */
+final class ClusterApi {
+
+    private static final int REQUESTS_MAX = 32;
+
+    private static final String PATHS =
+            "overview, nodes, topics, topic, partitions, segments, cursors, groups, group, kafka-groups,"
+                    + " kafka-group, transactions, transaction, entries and search";
+
+    /** Ends a request with an HTTP status and a message for the user. */
+    private static final class RequestRefused extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+        private final int status;
+        private final String reason;
+
+        RequestRefused(int status, String reason) {
+            super(reason, null, false, false);
+            this.status = status;
+            this.reason = reason;
+        }
+    }
+
+    private final Context context;
+    private final HttpReports reports;
+    private final ClusterQuery.Factory queries;
+
+    private int running;
+
+    ClusterApi(Context context, HttpReports reports, ClusterQuery.Factory queries) {
+        this.context = context;
+        this.reports = reports;
+        this.queries = queries;
+    }
+
+    void answer(String path, MultiMap params, Viewer viewer, HttpAnswer answer) {
+        if (running >= REQUESTS_MAX) {
+            answer.response().putHeader("Retry-After", "1");
+            answer.problem(
+                    503, "this node is already building " + REQUESTS_MAX + " pages; try again");
+            return;
+        }
+        running++;
+        Executor worker = task -> context.executeBlocking(Executors.callable(task), false);
+        ClusterQuery query = queries.start(worker, viewer);
+        var request = new Request(query, params, viewer);
+        CompletionStage<String> text =
+                CompletableFuture.completedStage(path)
+                        .thenComposeAsync(request::page, worker)
+                        .thenApplyAsync(page -> query.withProblems(page).toString(), worker);
+        Future.fromCompletionStage(text, context)
+                .onComplete(
+                        done -> {
+                            running--;
+                            query.end();
+                        })
+                .onComplete(json -> answer.json(200, json), failure -> refuse(failure, answer));
+    }
+
+    private static void refuse(Throwable failure, HttpAnswer answer) {
+        Throwable cause = Failures.causeOf(failure);
+        if (cause instanceof RequestRefused refused) {
+            answer.problem(refused.status, refused.reason);
+        } else {
+            answer.failed(failure);
+        }
+    }
+
+    /** One request with its parameters. */
+    private final class Request {
+        private final ClusterQuery query;
+        private final MultiMap params;
+        private final Viewer viewer;
+
+        Request(ClusterQuery query, MultiMap params, Viewer viewer) {
+            this.query = query;
+            this.params = params;
+            this.viewer = viewer;
+        }
+
+        CompletionStage<ObjectNode> page(String path) {
+            return switch (path) {
+                case "overview" -> CompletableFuture.completedStage(overview());
+                case "nodes" -> reports.nodes(query);
+                case "topics" -> reports.topicPages(query).topics(listing());
+                case "topic" -> reports.topicPages(query).topic(topic());
+                case "partitions" -> reports.topicPages(query).partitions(topic(), listing());
+                case "segments" -> reports.topicPages(query).segments(topicIfGiven(), listing());
+                case "cursors" -> reports.topicPages(query).cursors(topicIfGiven(), listing());
+                case "groups" -> reports.groupPages(query).groups(topicIfGiven(), listing());
+                case "group" -> group();
+                case "kafka-groups" ->
+                        reports.kafkaGroupPages(query).groups(topicIfGiven(), listing());
+                case "kafka-group" ->
+                        reports.kafkaGroupPages(query).group(required("group"), listing());
+                case "transactions" -> new TransactionPages(query).page(listing());
+                case "transaction" -> transaction();
+                case "entries" -> entries().thenApply(this::ifStillReadable);
+                case "search" -> searchAll().thenApply(this::ifStillReadable);
+                default ->
+                        throw new RequestRefused(
+                                404, "not found; the paths under /api/v1/cluster/ are " + PATHS);
+            };
+        }
+
+        private ObjectNode overview() {
+            long after = number("after", 0).orElse(0L);
+            return viewer.seesAll()
+                    ? reports.overview(after)
+                    : reports.overview(after, viewer::sees);
+        }
+
+        private CompletionStage<ObjectNode> group() {
+            TopicMetadata topic = topic();
+            return reports.groupPages(query)
+                    .group(topic, required("group"), listing())
+                    .orElseThrow(
+                            () ->
+                                    new RequestRefused(
+                                            404,
+                                            "topic %s has no such group; 'walrus group list %s' lists its groups"
+                                                    .formatted(topic.name(), topic.name())));
+        }
+
+        private CompletionStage<ObjectNode> transaction() {
+            try {
+                return new TransactionPages(query)
+                        .show(new TransactionCommand.Show(true, required("number")));
+            } catch (IllegalArgumentException malformed) {
+                throw new RequestRefused(400, String.valueOf(malformed.getMessage()));
+            }
+        }
+
+        private CompletionStage<ObjectNode> searchAll() {
+            TopicMetadata topic = topic();
+            requireRead(topic);
+            List<TopicMetadata> partitions = reports.partitionsOf(topic.name());
+            if (partitions.isEmpty()) {
+                throw unknownTopic();
+            }
+            var search = new TextSearch(search());
+            try {
+                return new TopicSearch(
+                                query,
+                                partitions,
+                                search,
+                                params.contains("next") ? required("next") : "0")
+                        .run();
+            } catch (IllegalArgumentException malformed) {
+                throw new RequestRefused(400, String.valueOf(malformed.getMessage()));
+            }
+        }
+
+        /** The token may have lost its right during the read. */
+        private ObjectNode ifStillReadable(ObjectNode entries) {
+            requireRead(topic());
+            return entries;
+        }
+
+        private void requireRead(TopicMetadata topic) {
+            Optional<String> refusal = viewer.entriesRefusal(topic.topicName());
+            if (refusal.isPresent()) {
+                throw new RequestRefused(403, refusal.get());
+            }
+        }
+
+        private CompletionStage<ObjectNode> entries() {
+            TopicMetadata partition = partition();
+            requireRead(partition);
+            var search = new TextSearch(search());
+            List<String> starts =
+                    Stream.of("before", "from", "time", "segment", "since")
+                            .filter(params::contains)
+                            .toList();
+            if (starts.size() > 1) {
+                throw new RequestRefused(
+                        400,
+                        "expected at most one of before, from, time, segment and since, got "
+                                + String.join(" and ", starts));
+            }
+            long before = number("before", 0).orElse(Long.MAX_VALUE);
+            long since = number("since", 0).orElse(0L);
+            // The end is fetched last, so that it is not before the offset of a time.
+            return from(partition)
+                    .thenCompose(
+                            from ->
+                                    TopicPages.statusOf(query, partition)
+                                            .thenCompose(
+                                                    end ->
+                                                            scan(
+                                                                    partition, search, from, before,
+                                                                    since, end)));
+        }
+
+        /** Without the leader, the sealed entries can still be read from their other replicas. */
+        private CompletionStage<ObjectNode> scan(
+                TopicMetadata partition,
+                TextSearch search,
+                Optional<Long> from,
+                long before,
+                long since,
+                Optional<PartitionStatus> knownEnd) {
+            long start = partition.startOffset();
+            long end = Math.max(start, TopicPages.stableEndOf(partition, knownEnd));
+            boolean hasMarkers = partition.transactions().isPresent();
+            Long blocker =
+                    knownEnd.flatMap(status -> status.open().stream().findFirst())
+                            .map(PartitionStatus.Open::transaction)
+                            .orElse(null);
+            long origin = Math.max(start, Math.min(end, from.orElse(before)));
+            long limit = from.isPresent() ? end : Math.min(origin, Math.max(start, since));
+            if (knownEnd.isEmpty()) {
+                query.extend();
+            }
+            return new EntryScan(query, partition, search, origin, limit, 1)
+                    .run()
+                    .thenApply(
+                            page ->
+                                    page.put("topicId", partition.id())
+                                            .put("start", start)
+                                            .put("end", end)
+                                            .put("hasMarkers", hasMarkers)
+                                            .put("heldBackBy", blocker)
+                                            .put("holes", ClientTopics.holesIn(partition))
+                                            .put("complete", knownEnd.isPresent()));
+        }
+
+        /** Returns the topic offset at which a forward scan starts, or empty for a backward one. */
+        private CompletionStage<Optional<Long>> from(TopicMetadata partition) {
+            Optional<Long> time = number("time", 0);
+            if (time.isPresent()) {
+                return find(
+                                partition,
+                                plane -> plane.placeAt(StoredTopic.of(partition), time.get()))
+                        .thenCompose(place -> offsetOf(partition, place));
+            }
+            Optional<Long> segment = number("segment", 1);
+            if (segment.isEmpty()) {
+                return CompletableFuture.completedStage(number("from", 0));
+            }
+            int number = (int) Math.min(Integer.MAX_VALUE, segment.get());
+            return partition.isRemoved(number)
+                    ? CompletableFuture.completedStage(Optional.of(partition.startOffset()))
+                    : offsetOf(
+                            partition, new CursorPosition(number, number("offset", 0).orElse(0L)));
+        }
+
+        private CompletionStage<Optional<Long>> offsetOf(
+                TopicMetadata partition, CursorPosition place) {
+            return find(partition, plane -> plane.offsetOf(StoredTopic.of(partition), place))
+                    .thenApply(Optional::of);
+        }
+
+        private <T> CompletionStage<T> find(
+                TopicMetadata partition, Function<DataPlane, Future<T>> call) {
+            return query.call(partition, call)
+                    .exceptionally(
+                            failure -> {
+                                throw new RequestRefused(
+                                        Browse.statusOf(Refusals.from(failure).code()),
+                                        "cannot find that place: "
+                                                + query.cause(partition, failure));
+                            });
+        }
+
+        private TopicMetadata partition() {
+            TopicMetadata topic = topic();
+            long index = number("partition", 0).orElse(0L);
+            return reports.find(topic.name() + "@" + index)
+                    .orElseThrow(
+                            () ->
+                                    new RequestRefused(
+                                            404,
+                                            "partition: expected a number from 0 to %d, got %d"
+                                                    .formatted(topic.partitions() - 1, index)));
+        }
+
+        private @Nullable TopicMetadata topicIfGiven() {
+            return params.contains("topic") ? topic() : null;
+        }
+
+        private TopicMetadata topic() {
+            String name = required("topic");
+            return reports.find(name)
+                    .filter(found -> found.topicName().equals(name) && !found.isInternal())
+                    .filter(found -> viewer.sees(name))
+                    .orElseThrow(this::unknownTopic);
+        }
+
+        /** A token learns nothing about a topic that it may not see, not even that it exists. */
+        private RequestRefused unknownTopic() {
+            return new RequestRefused(
+                    404,
+                    viewer.seesAll()
+                            ? "unknown topic; it may have been deleted"
+                            : "unknown topic; it may have been deleted, or this token may not read it");
+        }
+
+        private Listing listing() {
+            return new Listing(
+                    search(), (int) Math.min(Integer.MAX_VALUE, number("page", 1).orElse(1L)));
+        }
+
+        private String search() {
+            String text = params.contains("search") ? required("search") : "";
+            if (text.length() > TextSearch.LENGTH_MAX) {
+                throw new RequestRefused(
+                        400,
+                        "search: expected at most %d characters, got %d"
+                                .formatted(TextSearch.LENGTH_MAX, text.length()));
+            }
+            return text;
+        }
+
+        private String required(String name) {
+            String given = params.get(name);
+            if (given == null) {
+                throw new RequestRefused(400, "this path requires the parameter '" + name + "'");
+            }
+            return given;
+        }
+
+        private Optional<Long> number(String name, long min) {
+            String given = params.get(name);
+            if (given == null) {
+                return Optional.empty();
+            }
+            if (!given.matches("[0-9]{1,18}") || Long.parseLong(given) < min) {
+                throw new RequestRefused(
+                        400,
+                        "%s: expected a number of at least %d with up to 18 digits, got '%s'"
+                                .formatted(name, min, given));
+            }
+            return Optional.of(Long.parseLong(given));
+        }
+    }
+}

@@ -1,0 +1,277 @@
+package io.walrus.node.adapter.console;
+
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.observe.page.HttpReports;
+import io.walrus.node.observe.status.NodeHealth;
+import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.task.MemoryBudget;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+
+/**
+ * Answers HTTP requests. Event loop; reports that read the disk are made on a worker thread.
+ *
+ * <p>Only GET and HEAD. On a loopback address the Host header must name this machine, which
+ * protects against DNS rebinding: a foreign web page cannot read the port under its own name. On
+ * other addresses, entries require a token, which such a page does not have.
+ */
+final class HttpRequests {
+
+    private static final String API = "/api/v1/";
+    private static final String CLUSTER_API = API + "cluster/";
+
+    private final Vertx vertx;
+    private final ConsoleOptions options;
+    private final HttpReports reports;
+    private final Browse browse;
+    private final ClusterApi cluster;
+    private final LiveFeed live;
+    private final Page page;
+    private final Supplier<AccessRules> rules;
+
+    HttpRequests(
+            Vertx vertx,
+            ConsoleOptions options,
+            HttpReports reports,
+            Browse browse,
+            ClusterApi cluster,
+            LiveFeed live,
+            Page page,
+            Supplier<AccessRules> rules) {
+        this.vertx = vertx;
+        this.options = options;
+        this.reports = reports;
+        this.browse = browse;
+        this.cluster = cluster;
+        this.live = live;
+        this.page = page;
+        this.rules = rules;
+    }
+
+    /**
+     * @param isAdmitted false if the connection is above the limit; then only health is answered
+     */
+    void answer(HttpServerRequest request, boolean isAdmitted, MemoryBudget unsent) {
+        var answer = new HttpAnswer(request, unsent);
+        if (!isAdmitted) {
+            answer.response().putHeader("Connection", "close");
+        }
+        try {
+            check(request, isAdmitted, answer);
+        } catch (IllegalArgumentException unreadable) {
+            answer.problem(
+                    400, "malformed request; each % must be followed by two hexadecimal digits");
+        }
+    }
+
+    private void check(HttpServerRequest request, boolean isAdmitted, HttpAnswer answer) {
+        if (!isAdmitted && !isOpen(request.path())) {
+            refuseAboveLimit(answer);
+        } else if (!namesThisMachine(request)) {
+            answer.problem(
+                    421, "this port accepts only requests addressed to localhost or 127.0.0.1");
+        } else if (request.method() != HttpMethod.GET && request.method() != HttpMethod.HEAD) {
+            request.response().putHeader("Allow", "GET, HEAD");
+            answer.problem(
+                    405, "this port is read-only; expected GET or HEAD, got " + request.method());
+        } else {
+            Viewer viewer = Viewer.of(request, rules, options);
+            if (isAllowed(request.path(), viewer)) {
+                route(request, viewer, answer);
+            } else {
+                refuseWithoutToken(request, answer);
+            }
+        }
+    }
+
+    /** The console's scripts and styles contain no data, and its sign-in form needs them. */
+    private boolean isAllowed(String path, Viewer viewer) {
+        return isOpen(path)
+                || (!Page.isView(path) && page.part(path).isPresent())
+                || (isFiltered(path) ? viewer.isSignedIn() : viewer.seesAll());
+    }
+
+    /** Whether the answer covers only the topics that the token may see. */
+    private static boolean isFiltered(String path) {
+        return Page.isView(path)
+                || path.equals(API + "session")
+                || path.equals(API + "health")
+                || path.startsWith(API + "topics/")
+                || (path.startsWith(CLUSTER_API) && !path.equals(CLUSTER_API + "nodes"));
+    }
+
+    /** Health checks of Kubernetes and load balancers send no token. */
+    private static boolean isOpen(String path) {
+        return path.equals("/health/live")
+                || path.equals("/health/ready")
+                || path.equals("/health/caught-up");
+    }
+
+    private void refuseAboveLimit(HttpAnswer answer) {
+        answer.response().putHeader("Retry-After", "1");
+        answer.problem(
+                503,
+                "this port has reached its limit of "
+                        + options.connectionsMax()
+                        + " connections (httpConnectionsMax); close a console or try again");
+    }
+
+    /** The body for a view is the page itself, which asks for a token and sends it from then on. */
+    private void refuseWithoutToken(HttpServerRequest request, HttpAnswer answer) {
+        String path = request.path();
+        boolean isForBrowser =
+                Page.isView(path)
+                        && String.valueOf(request.getHeader("Accept")).contains("text/html");
+        boolean isFromPage = request.headers().contains("X-Requested-With");
+        answer.response()
+                .putHeader(
+                        "WWW-Authenticate",
+                        isForBrowser || isFromPage
+                                ? ShownToken.PAGE_CHALLENGE
+                                : ShownToken.CHALLENGE);
+        if (isForBrowser) {
+            answer.response().setStatusCode(401);
+            file(path, answer);
+        } else {
+            answer.problem(
+                    401,
+                    "this path requires a token that can read %s; send it as 'Authorization: Bearer TOKEN', or enter it as the password in your browser"
+                            .formatted(isFiltered(path) ? "a topic" : "every topic"));
+        }
+    }
+
+    private boolean namesThisMachine(HttpServerRequest request) {
+        if (!options.isLoopback()) {
+            return true;
+        }
+        String host = request.authority() == null ? "" : request.authority().host();
+        return host.equals("localhost")
+                || host.equals("[::1]")
+                || host.equals("::1")
+                || host.startsWith("127.") && host.chars().allMatch(HttpRequests::isAddressSign);
+    }
+
+    private static boolean isAddressSign(int sign) {
+        return sign == '.' || '0' <= sign && sign <= '9';
+    }
+
+    private void route(HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
+        String path = request.path();
+        if (path.startsWith(CLUSTER_API)) {
+            cluster.answer(
+                    path.substring(CLUSTER_API.length()), request.params(true), viewer, answer);
+            return;
+        }
+        if (path.startsWith(API)) {
+            api(path.substring(API.length()), request, viewer, answer);
+            return;
+        }
+        switch (path) {
+            case "/metrics" ->
+                    onWorker(() -> reports.metricsPage(task -> onWorker(Executors.callable(task))))
+                            .compose(Future::fromCompletionStage)
+                            .onComplete(
+                                    text -> answer.send("text/plain; version=0.0.4", text),
+                                    answer::failed);
+            case "/health/live" -> answer.json(200, "{\"live\":true}");
+            case "/health/ready" -> health(reports.health(), answer);
+            case "/health/caught-up" ->
+                    Future.fromCompletionStage(
+                                    reports.healthOnceCaughtUp(), vertx.getOrCreateContext())
+                            .onComplete(health -> health(health, answer), answer::failed);
+            default -> file(path, answer);
+        }
+    }
+
+    private void health(NodeHealth health, HttpAnswer answer) {
+        answer.json(health.ready() ? 200 : 503, reports.healthReport(health));
+    }
+
+    private void file(String path, HttpAnswer answer) {
+        Optional<Page.Part> part = page.part(path);
+        if (part.isPresent()) {
+            answer.send(part.get().type(), part.get().bytes());
+        } else {
+            answer.problem(
+                    404,
+                    "not found; the available paths are /, /metrics, /health/live|ready|caught-up"
+                            + " and "
+                            + API
+                            + "health|node|cluster|topics|cursors|groups|kafka-groups|events|history|picture|live");
+        }
+    }
+
+    private void api(String what, HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
+        switch (what) {
+            case "node" -> json(reports::node, answer);
+            case "cluster" -> json(reports::cluster, answer);
+            case "topics" -> json(reports::topics, answer);
+            case "history" -> json(reports::history, answer);
+            case "cursors" ->
+                    Future.fromCompletionStage(reports.cursors())
+                            .onComplete(text -> answer.json(200, text), answer::failed);
+            case "health" ->
+                    Future.fromCompletionStage(
+                                    reports.verdict(viewer::sees), vertx.getOrCreateContext())
+                            .onComplete(text -> answer.json(200, text), answer::failed);
+            case "groups" ->
+                    Future.fromCompletionStage(reports.groups())
+                            .onComplete(text -> answer.json(200, text), answer::failed);
+            case "kafka-groups" ->
+                    onWorker(reports::kafkaGroups)
+                            .compose(Future::fromCompletionStage)
+                            .onComplete(text -> answer.json(200, text), answer::failed);
+            case "events" ->
+                    answer.number("after", 0, Long.MAX_VALUE)
+                            .ifPresent(after -> json(() -> reports.events(after), answer));
+            case "picture" ->
+                    onWorker(() -> reports.live(0))
+                            .compose(Future::fromCompletionStage)
+                            .onComplete(text -> answer.json(200, text), answer::failed);
+            case "live" -> live.add(request, answer, viewer::seesAll);
+            case "session" -> answer.json(200, viewer.toJson().encode());
+            default -> topic(what.split("/", -1), viewer, answer);
+        }
+    }
+
+    private void topic(String[] words, Viewer viewer, HttpAnswer answer) {
+        boolean isEntries = words.length == 3 && words[2].equals("entries");
+        if (!words[0].equals("topics") || words.length != 2 && !isEntries) {
+            answer.problem(
+                    404,
+                    "not found; the API paths are health, node, cluster, topics, topics/NAME,"
+                            + " topics/NAME/entries, cursors, groups, kafka-groups, events, history,"
+                            + " picture and live");
+            return;
+        }
+        String name = words[1].replace("%40", "@");
+        Optional<TopicMetadata> found =
+                reports.find(name).filter(topic -> viewer.sees(topic.topicName()));
+        if (found.isEmpty()) {
+            answer.problem(404, "unknown topic; /api/v1/topics lists all topics");
+        } else if (!isEntries) {
+            json(() -> reports.topic(name).orElse("{}"), answer);
+        } else if (found.get().partitions() > 1 && found.get().topicName().equals(name)) {
+            answer.problem(
+                    400,
+                    "topic %s has %d partitions; select one, such as %s@0"
+                            .formatted(name, found.get().partitions(), name));
+        } else {
+            browse.answer(name, viewer, answer);
+        }
+    }
+
+    private void json(Callable<String> report, HttpAnswer answer) {
+        onWorker(report).onComplete(text -> answer.json(200, text), answer::failed);
+    }
+
+    private <T> Future<T> onWorker(Callable<T> work) {
+        return vertx.executeBlocking(work, false);
+    }
+}

@@ -1,0 +1,99 @@
+package io.walrus.node.adapter.console;
+
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.TopicKind;
+import io.walrus.node.observe.page.ClusterQuery;
+import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.Right;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the sender of one request may see. Every question consults the rules that are in force, so a
+ * revoked token also ends a live feed. Any thread may call.
+ */
+final class Viewer implements ClusterQuery.Scope {
+
+    private final Supplier<AccessRules> rules;
+    private final AccessGate gate;
+    private final String token;
+    private final boolean isLoopback;
+    private final boolean isFromAnotherSite;
+
+    /**
+     * @param token empty if the request has none
+     * @param isLoopback whether the port listens on a loopback address
+     * @param site the browser's Sec-Fetch-Site header
+     */
+    Viewer(Supplier<AccessRules> rules, String token, boolean isLoopback, @Nullable String site) {
+        this.rules = rules;
+        this.gate = new AccessGate(rules);
+        this.token = token;
+        this.isLoopback = isLoopback;
+        this.isFromAnotherSite = "cross-site".equals(site) || "same-site".equals(site);
+        gate.introduce(token);
+    }
+
+    static Viewer of(
+            HttpServerRequest request, Supplier<AccessRules> rules, ConsoleOptions options) {
+        return new Viewer(
+                rules,
+                ShownToken.of(request),
+                options.isLoopback(),
+                request.getHeader("Sec-Fetch-Site"));
+    }
+
+    @Override
+    public boolean seesAll() {
+        return rules.get().maySeeAll(token);
+    }
+
+    /** Whether the console may be used at all. */
+    boolean isSignedIn() {
+        return seesAll() || gate.mayReadSomeTopic();
+    }
+
+    @Override
+    public boolean sees(String topic) {
+        return gate.may(Right.READ, topic) || seesAll();
+    }
+
+    @Override
+    public boolean owns(String transactionalId) {
+        return gate.mayUseTransactionalId(transactionalId);
+    }
+
+    /** Returns why the entries of a topic may not be shown. */
+    Optional<String> entriesRefusal(String topic) {
+        if (!isLoopback && !rules.get().wantsToken()) {
+            return Optional.of(
+                    "this node hides entries, because it has no tokens and its HTTP port does not"
+                            + " listen on a loopback address. To read them here, create a token with"
+                            + " 'walrus token', start the nodes with --tokens, and sign in."
+                            + " Otherwise, use 'walrus tail'");
+        }
+        if (TopicKind.of(topic) == TopicKind.TRANSACTIONS && !gate.mayAdministerAll()) {
+            return Optional.of(TopicKind.TRANSACTIONS.whyReserved());
+        }
+        // A browser adds a password that it has stored to the requests of any site.
+        if (!isLoopback && isFromAnotherSite) {
+            return Optional.of(
+                    "entries are not served to a request from another site; open the console"
+                            + " directly");
+        }
+        return gate.may(Right.READ, topic)
+                ? Optional.empty()
+                : Optional.of(
+                        "the token '%s' does not have the 'read' right on topic %s; sign in with a token that has it"
+                                .formatted(gate.name(), topic));
+    }
+
+    /** Describes the viewer to the page. The token's name is absent on a node without tokens. */
+    JsonObject toJson() {
+        JsonObject json = new JsonObject().put("seesAll", seesAll());
+        return rules.get().wantsToken() ? json.put("name", gate.name()) : json;
+    }
+}

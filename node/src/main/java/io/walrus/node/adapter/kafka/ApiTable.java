@@ -1,0 +1,93 @@
+package io.walrus.node.adapter.kafka;
+
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.adapter.kafka.api.KafkaApi;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntSupplier;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+
+/** The APIs that the listener offers. Immutable. */
+final class ApiTable {
+
+    /** The connection answers these itself, in all their versions. */
+    private static final List<ApiKeys> OF_CONNECTION =
+            List.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
+
+    private static final String TRANSACTION_VERSION = "transaction.version";
+
+    /**
+     * KIP-890: partitions join a transaction implicitly, and each transaction has its own epoch.
+     */
+    private static final short TRANSACTION_VERSION_MAX = 2;
+
+    private final IntSupplier featureLevel;
+    private final Map<ApiKeys, KafkaApi> apis = new EnumMap<>(ApiKeys.class);
+
+    ApiTable(List<KafkaApi> rows, IntSupplier featureLevel) {
+        this.featureLevel = featureLevel;
+        for (KafkaApi row : rows) {
+            if (apis.put(row.key(), row) != null) {
+                throw new IllegalArgumentException(row.key() + " has two handlers");
+            }
+        }
+    }
+
+    Optional<KafkaApi> find(ApiKeys key, short version) {
+        return Optional.ofNullable(apis.get(key))
+                .filter(api -> api.versionMin() <= version && version <= api.versionMax());
+    }
+
+    /** A client that is newer than the node retries with a version that the reply lists. */
+    ApiVersionsResponseData answer(ApiVersionsRequest request) {
+        var reply = new ApiVersionsResponseData();
+        if (request.hasUnsupportedRequestVersion()) {
+            reply.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
+        } else if (!request.isValid()) {
+            return reply.setErrorCode(Errors.INVALID_REQUEST.code());
+        }
+        for (ApiKeys key : ApiKeys.values()) {
+            KafkaApi api = apis.get(key);
+            if (api != null) {
+                reply.apiKeys().add(range(key, api.versionMin(), api.versionMax()));
+            } else if (OF_CONNECTION.contains(key)) {
+                reply.apiKeys().add(range(key, key.oldestVersion(), key.latestVersion()));
+            }
+        }
+        return withFeatures(reply);
+    }
+
+    /** Clients keep the features with the highest epoch, and the feature level only rises. */
+    private ApiVersionsResponseData withFeatures(ApiVersionsResponseData reply) {
+        int level = featureLevel.getAsInt();
+        if (level < FeatureLevel.RECOVERY) {
+            return reply;
+        }
+        reply.supportedFeatures()
+                .add(
+                        new ApiVersionsResponseData.SupportedFeatureKey()
+                                .setName(TRANSACTION_VERSION)
+                                .setMinVersion((short) 1)
+                                .setMaxVersion(TRANSACTION_VERSION_MAX));
+        reply.finalizedFeatures()
+                .add(
+                        new ApiVersionsResponseData.FinalizedFeatureKey()
+                                .setName(TRANSACTION_VERSION)
+                                .setMinVersionLevel(TRANSACTION_VERSION_MAX)
+                                .setMaxVersionLevel(TRANSACTION_VERSION_MAX));
+        return reply.setFinalizedFeaturesEpoch(level);
+    }
+
+    private static ApiVersion range(ApiKeys key, int min, int max) {
+        return new ApiVersion()
+                .setApiKey(key.id)
+                .setMinVersion((short) min)
+                .setMaxVersion((short) max);
+    }
+}

@@ -1,0 +1,31 @@
+package io.walrus.node.adapter.kafka;
+
+import io.netty.buffer.ByteBuf;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The bytes to and from one Kafka client. Event loop only. */
+interface ClientSocket {
+
+    /** Passes each read to a reader, which must release it. */
+    void onRead(Consumer<ByteBuf> reader);
+
+    InetSocketAddress remoteAddress();
+
+    boolean usesTls();
+
+    void setReading(boolean isReading);
+
+    /** Sends the buffers, and then runs {@code ended}, even if the connection has failed. */
+    void send(List<ByteBuffer> buffers, Runnable ended);
+
+    /** How many bytes of the oldest unfinished write the operating system has taken. */
+    long bytesSentOfCurrentWrite();
+
+    /** Closes without waiting until the client has read everything. */
+    void close();
+
+    void closeAfter(long millis);
+}

@@ -1,0 +1,44 @@
+package io.walrus.node.adapter.kafka;
+
+import io.walrus.node.task.EscapingLogger;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Logs why connections were closed, because Kafka's protocol cannot tell the client. Clients
+ * reconnect in a loop, so each reason is a warning only once a minute. The lock guards the reasons.
+ */
+final class ConnectionLog {
+
+    private static final System.Logger LOG = EscapingLogger.named(ConnectionLog.class.getName());
+    private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final int REASONS_MAX = 30;
+
+    private final LongSupplier clockNanos;
+    private final Set<String> reasons = new HashSet<>();
+    private long sinceNanos;
+
+    ConnectionLog(LongSupplier clockNanos) {
+        this.clockNanos = clockNanos;
+        this.sinceNanos = clockNanos.getAsLong();
+    }
+
+    void closed(String client, String reason) {
+        LOG.log(
+                isNew(reason) ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
+                "closed the Kafka connection of {0}: {1}",
+                client,
+                reason);
+    }
+
+    private synchronized boolean isNew(String reason) {
+        long now = clockNanos.getAsLong();
+        if (now - sinceNanos > PERIOD_NANOS) {
+            sinceNanos = now;
+            reasons.clear();
+        }
+        return reasons.size() < REASONS_MAX && reasons.add(reason);
+    }
+}

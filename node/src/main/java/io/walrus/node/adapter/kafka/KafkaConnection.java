@@ -1,0 +1,456 @@
+package io.walrus.node.adapter.kafka;
+
+import io.netty.buffer.ByteBuf;
+import io.walrus.node.adapter.kafka.RequestRunner.Result;
+import io.walrus.node.adapter.tcp.ProtocolOptions;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryOwner;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Reservation;
+import io.walrus.text.HostPort;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connection of a Kafka client, on its event loop.
+ *
+ * <p>Kafka runs one request of a connection at a time. Here, consecutive Produce requests start in
+ * order without waiting for each other, so that they share a sync. Any other request runs alone.
+ * Replies are sent in the order of the requests. A Produce that waits for memory holds back the
+ * later ones.
+ *
+ * <p>The socket is not read while too much is unanswered, while the client does not read its
+ * replies, or while the node has no memory for the next request.
+ */
+final class KafkaConnection implements FrameReader.Owner {
+
+    /** A connection has stalled if it finishes no frame and moves few bytes for this long. */
+    static final long STALL_MILLIS = 1_000;
+
+    private static final int PROGRESS_BYTES_MIN = 64 << 10;
+    private static final int UNSENT_BYTES_MAX = 64 << 10;
+
+    /** Lets a last reply reach the client, since a close with unread bytes resets the socket. */
+    private static final long LINGER_MILLIS = 100;
+
+    /**
+     * After an outage and this much silence, a librdkafka producer that is sending offsets is
+     * disconnected. If its group's coordinator has left the list of brokers, it ignores its
+     * timeout, and looks for the new one only when one of its connections opens or closes. A
+     * producer that was merely slow reconnects, and keeps its transaction.
+     */
+    private static final long OFFSETS_SILENCE_MILLIS = 5_000;
+
+    /** A request that has started. It does not keep its frame, whose memory is released first. */
+    private static final class Exchange {
+        final int length;
+        volatile @Nullable Result result;
+        boolean holdsBack;
+
+        Exchange(int length) {
+            this.length = length;
+        }
+
+        boolean holdsLaterOnes() {
+            return holdsBack && result == null;
+        }
+    }
+
+    private final ClientSocket socket;
+    private final Executor eventLoop;
+    private final KafkaVerticle.Shared shared;
+    private final ProtocolOptions options;
+    private final MemoryOwner memory = new MemoryOwner();
+    private final Reservation replies;
+    private final String clientName;
+    private final Authentication authentication;
+    private final FrameReader reader;
+    private final RequestRunner runner;
+    private final ProducerReconnect reconnect;
+    private final AtomicBoolean isTurnScheduled = new AtomicBoolean();
+
+    private final Deque<Frame> waiting = new ArrayDeque<>();
+    private final Deque<Exchange> started = new ArrayDeque<>();
+    private boolean isProducing;
+    private long inFlightBytes;
+    private long unsentBytes;
+
+    private boolean isPaused;
+    private boolean isDisconnected;
+
+    /** False once the client has disconnected, or the node has decided to close the connection. */
+    private volatile boolean isOpen = true;
+
+    private final long openedNanos;
+    private long activeNanos;
+    private long partialSinceNanos;
+    private long drainedNanos;
+    private long progressNanos;
+    private long progressBytes;
+    private boolean hasFinishedFrame;
+
+    KafkaConnection(ClientSocket socket, Executor eventLoop, KafkaVerticle.Shared shared) {
+        this.socket = socket;
+        this.eventLoop = eventLoop;
+        this.shared = shared;
+        this.options = shared.options();
+        this.replies = memory.newReservation(shared.memory().budget(NodeMemory.Use.REPLIES));
+        InetSocketAddress address = socket.remoteAddress();
+        this.clientName = HostPort.text(address.getHostString(), address.getPort());
+        this.authentication = new Authentication(shared.access());
+        var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
+        this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
+        var client = new RequestRunner.Client(address, socket.usesTls(), () -> isOpen);
+        this.reconnect = new ProducerReconnect(shared.clock());
+        this.runner =
+                new RequestRunner(
+                        shared.apis(),
+                        limits,
+                        replies.budget(),
+                        authentication,
+                        client,
+                        eventLoop,
+                        reconnect::onReply);
+        this.openedNanos = shared.clock().nanoTime();
+        this.activeNanos = openedNanos;
+        this.partialSinceNanos = openedNanos;
+        this.drainedNanos = openedNanos;
+        this.progressNanos = openedNanos;
+        socket.onRead(this::onRead);
+    }
+
+    private void onRead(ByteBuf read) {
+        if (reader.pendingBytes() == 0) {
+            partialSinceNanos = shared.clock().nanoTime();
+        }
+        reader.add(read);
+        applyPressure();
+    }
+
+    @Override
+    public void onFrame(Frame frame) {
+        waiting.add(frame);
+        inFlightBytes += frame.length();
+        hasFinishedFrame = true;
+        activeNanos = shared.clock().nanoTime();
+        partialSinceNanos = activeNanos;
+        scheduleTurn();
+    }
+
+    @Override
+    public void onGarbage(String reason) {
+        abort(reason);
+    }
+
+    @Override
+    public boolean isUnauthenticated() {
+        return authentication.isPending();
+    }
+
+    @Override
+    public boolean expectsRawToken() {
+        return authentication.expectsRawToken();
+    }
+
+    @Override
+    public long inFlightBytes() {
+        return inFlightBytes;
+    }
+
+    /** Any thread may call. One turn serves all frames and results that have arrived by then. */
+    private void scheduleTurn() {
+        if (isTurnScheduled.compareAndSet(false, true)) {
+            runBeforeTurn(() -> isTurnScheduled.set(false));
+        }
+    }
+
+    private void runBeforeTurn(Runnable task) {
+        try {
+            eventLoop.execute(
+                    () -> {
+                        task.run();
+                        turn();
+                    });
+        } catch (RejectedExecutionException stopped) {
+            // Vert.x has been closed, and the connection with it.
+            isOpen = false;
+        }
+    }
+
+    private void turn() {
+        sendReady();
+        while (!waiting.isEmpty() && mayStart(waiting.element())) {
+            start(waiting.remove());
+        }
+        sendReady();
+        applyPressure();
+        endIfDone();
+    }
+
+    private void endIfDone() {
+        if (isDisconnected && started.isEmpty() && waiting.isEmpty() && !reader.isBlocked()) {
+            if (unsentBytes > 0) {
+                replies.close();
+            }
+            memory.closeExpectingEmpty();
+        }
+    }
+
+    private boolean mayStart(Frame frame) {
+        if (frame.isProduce() && !authentication.expectsRawToken()) {
+            return started.isEmpty() || (isProducing && !started.getLast().holdsLaterOnes());
+        }
+        return started.isEmpty() && unsentBytes <= UNSENT_BYTES_MAX && hasReplyMemory();
+    }
+
+    /** Small replies are charged without waiting, so none is begun while the budget is exceeded. */
+    private boolean hasReplyMemory() {
+        if (replies.budget().freeBytes() >= 0) {
+            return true;
+        }
+        if (!replies.isWaiting()) {
+            replies.addLater(0, true, this::scheduleTurn);
+        }
+        return false;
+    }
+
+    private void start(Frame frame) {
+        if (!isOpen && !frame.isProduce()) {
+            inFlightBytes -= frame.length();
+            frame.memory().close();
+            return;
+        }
+        var exchange = new Exchange(frame.length());
+        started.add(exchange);
+        isProducing = frame.isProduce();
+        runner.run(
+                frame,
+                replies,
+                holdsBack -> {
+                    exchange.holdsBack = holdsBack;
+                    scheduleTurn();
+                },
+                result -> {
+                    exchange.result = result;
+                    scheduleTurn();
+                });
+        Result immediate = exchange.result;
+        if (immediate != null && immediate.closeReason() != null) {
+            dropUnstarted();
+        }
+    }
+
+    /** Sends all replies that are ready in order, with one socket write. */
+    private void sendReady() {
+        List<ByteBuffer> out = new ArrayList<>();
+        List<Runnable> releases = new ArrayList<>();
+        String closeReason = null;
+        Result result;
+        while (!started.isEmpty() && (result = started.element().result) != null) {
+            inFlightBytes -= started.remove().length;
+            if (isOpen && closeReason == null) {
+                out.addAll(result.reply());
+                releases.add(result.release());
+                closeReason = result.closeReason();
+            } else {
+                replies.remove(ReplyEncoder.lengthOf(result.reply()));
+                result.release().run();
+            }
+        }
+        if (!out.isEmpty()) {
+            send(out, releases);
+        }
+        if (closeReason != null) {
+            shared.log().closed(clientName, closeReason);
+            isOpen = false;
+            dropUnstarted();
+            socket.closeAfter(LINGER_MILLIS);
+        }
+    }
+
+    private void send(List<ByteBuffer> out, List<Runnable> releases) {
+        long bytes = ReplyEncoder.lengthOf(out);
+        if (unsentBytes == 0) {
+            drainedNanos = shared.clock().nanoTime();
+        }
+        unsentBytes += bytes;
+        socket.send(
+                out,
+                () -> {
+                    releases.forEach(Runnable::run);
+                    unsentBytes -= bytes;
+                    replies.remove(bytes);
+                    hasFinishedFrame = true;
+                    activeNanos = shared.clock().nanoTime();
+                    drainedNanos = activeNanos;
+                    if (isPaused || !waiting.isEmpty()) {
+                        scheduleTurn();
+                    }
+                    if (reconnect.isPausing() && isProducing && isIdle()) {
+                        long idleNanos = activeNanos;
+                        shared.clock()
+                                .schedule(
+                                        ProducerReconnect.QUIET_MILLIS,
+                                        () -> runBeforeTurn(() -> closeIfStillPaused(idleNanos)));
+                    }
+                });
+    }
+
+    /** If the timer is late, the producer may be about to send, so it is paused once more. */
+    private void closeIfStillPaused(long idleNanos) {
+        long lateMillis = ProducerReconnect.PAUSE_MILLIS - ProducerReconnect.QUIET_MILLIS / 2;
+        if (isOpen
+                && activeNanos == idleNanos
+                && isIdle()
+                && !isOver(idleNanos, lateMillis, shared.clock().nanoTime())) {
+            abort();
+        }
+    }
+
+    private boolean isIdle() {
+        return started.isEmpty()
+                && waiting.isEmpty()
+                && unsentBytes == 0
+                && reader.pendingBytes() == 0;
+    }
+
+    private void applyPressure() {
+        if (reader.isOverflowing()) {
+            shared.counts().refused();
+            abort("too many connections are waiting for memory; raise the heap or memoryBytesMax");
+        }
+        int requests = waiting.size() + started.size();
+        // A paused connection resumes at half of the limits, so that it reads in large steps.
+        int divisor = isPaused ? 2 : 1;
+        boolean isFull =
+                requests > options.inFlightRequestsMax() / divisor
+                        || inFlightBytes > options.inFlightBytesMax() / divisor
+                        || (isUnauthenticated() && requests > 2);
+        boolean pauses = isOpen && (isFull || reader.isBlocked() || unsentBytes > UNSENT_BYTES_MAX);
+        if (pauses != isPaused) {
+            isPaused = pauses;
+            socket.setReading(!pauses);
+        }
+    }
+
+    /** Closes the connection if it has exceeded a time limit. Call it often in a second. */
+    void checkTime() {
+        if (!isOpen) {
+            return;
+        }
+        long now = shared.clock().nanoTime();
+        if (isPaused) {
+            // The client is not to blame for the time in which the node does not read.
+            partialSinceNanos = now;
+        }
+        if (!started.isEmpty() || !waiting.isEmpty() || reader.isBlocked()) {
+            activeNanos = now;
+        }
+        String reason = lateness(now);
+        if (reason != null) {
+            shared.counts().late();
+            abort(reason);
+        } else if (options.idleMillis() > 0
+                && unsentBytes == 0
+                && isOver(activeNanos, options.idleMillis(), now)) {
+            // Kafka clients expect this, and reconnect when they have a request.
+            shared.counts().late();
+            abort();
+        } else if (runner.isLibrdkafkaSendingOffsets()
+                && isIdle()
+                && isOver(activeNanos, OFFSETS_SILENCE_MILLIS, now)
+                && shared.outages().isCurrentOrRecent()) {
+            abort();
+        }
+    }
+
+    private @Nullable String lateness(long now) {
+        if (unsentBytes > 0 && isOver(drainedNanos, options.slowReaderMillis(), now)) {
+            return "it did not read a reply within " + options.slowReaderMillis() + " ms";
+        }
+        if (reader.pendingBytes() > 0 && isOver(partialSinceNanos, options.frameMillis(), now)) {
+            return "the rest of a request did not arrive within " + options.frameMillis() + " ms";
+        }
+        if (isUnauthenticated() && isOver(openedNanos, options.frameMillis(), now)) {
+            return "it did not authenticate within " + options.frameMillis() + " ms";
+        }
+        return hasStalled(now) && holdsWantedMemory()
+                ? "it stalled while other clients were waiting for its memory; if it is merely"
+                        + " slow, raise the heap or memoryBytesMax"
+                : null;
+    }
+
+    private boolean hasStalled(long now) {
+        long movedBytes = reader.pendingBytes() + socket.bytesSentOfCurrentWrite();
+        if (hasFinishedFrame
+                || movedBytes - progressBytes >= PROGRESS_BYTES_MIN
+                || !(unsentBytes > 0 || holdsRequestMemory())) {
+            hasFinishedFrame = false;
+            progressBytes = movedBytes;
+            progressNanos = now;
+        }
+        return isOver(progressNanos, STALL_MILLIS, now);
+    }
+
+    /**
+     * Whether only the client can free request memory soon. That includes what it has sent behind a
+     * request that may wait for a long time, such as a Fetch.
+     */
+    private boolean holdsRequestMemory() {
+        return (reader.pendingBytes() > 0 && !isPaused)
+                || (!isProducing
+                        && !waiting.isEmpty()
+                        && inFlightBytes > NodeMemory.SMALL_BYTES_MAX);
+    }
+
+    private boolean holdsWantedMemory() {
+        MemoryBudget requests = shared.memory().budget(NodeMemory.Use.REQUESTS);
+        return (unsentBytes > 0 && replies.budget().waiting() > 0)
+                || (holdsRequestMemory() && requests.waiting() > 0);
+    }
+
+    private static boolean isOver(long sinceNanos, long limitMillis, long nowNanos) {
+        return nowNanos - sinceNanos >= TimeUnit.MILLISECONDS.toNanos(limitMillis);
+    }
+
+    void abort(String reason) {
+        shared.log().closed(clientName, reason);
+        abort();
+    }
+
+    /** Closes the connection at once. Requests that have started run to their end. */
+    void abort() {
+        isOpen = false;
+        dropUnstarted();
+        socket.close();
+    }
+
+    /** A producer with {@code acks=0} may close right after its last request, which still runs. */
+    void onClosed() {
+        isOpen = false;
+        isDisconnected = true;
+        reader.end();
+        endIfDone();
+        // The requests that remain keep their memory until they end.
+        memory.moveTo(shared.memory().owner());
+        scheduleTurn();
+    }
+
+    private void dropUnstarted() {
+        reader.close();
+        for (Frame frame : waiting) {
+            inFlightBytes -= frame.length();
+            frame.memory().close();
+        }
+        waiting.clear();
+    }
+}

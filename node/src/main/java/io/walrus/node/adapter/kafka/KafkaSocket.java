@@ -1,0 +1,116 @@
+package io.walrus.node.adapter.kafka;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.CompositeByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.core.net.NetSocket;
+import io.walrus.node.task.OutOfMemory;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * The Netty channel behind a socket. Going through Vert.x would copy each request and each reply
+ * once more. This is the listener's only use of the internal API of Vert.x. Event loop only.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The socket's close handler reports the end.
+final class KafkaSocket implements ClientSocket {
+
+    private final ChannelHandlerContext netty;
+    private final boolean usesTls;
+
+    KafkaSocket(NetSocket socket) {
+        this.netty = ((NetSocketInternal) socket).channelHandlerContext();
+        this.usesTls = socket.isSsl();
+    }
+
+    /** The reader runs outside any Vert.x context. */
+    @Override
+    public void onRead(Consumer<ByteBuf> reader) {
+        netty.pipeline()
+                .addBefore(
+                        netty.name(),
+                        "kafka",
+                        new ChannelInboundHandlerAdapter() {
+                            @Override
+                            public void channelRead(ChannelHandlerContext unused, Object read) {
+                                reader.accept((ByteBuf) read);
+                            }
+                        });
+    }
+
+    @Override
+    public boolean usesTls() {
+        return usesTls;
+    }
+
+    @Override
+    public InetSocketAddress remoteAddress() {
+        return netty.channel().remoteAddress() instanceof InetSocketAddress known
+                ? known
+                : new InetSocketAddress(0);
+    }
+
+    @Override
+    public void setReading(boolean isReading) {
+        netty.channel().config().setAutoRead(isReading);
+    }
+
+    @Override
+    public void send(List<ByteBuffer> buffers, Runnable ended) {
+        netty.writeAndFlush(inDirectMemory(buffers))
+                .addListener(
+                        sent -> {
+                            if (sent.cause() != null) {
+                                OutOfMemory.check(sent.cause());
+                                close();
+                            }
+                            ended.run();
+                        });
+    }
+
+    /**
+     * Refers to the direct buffers and copies the others. Netty would merge heap buffers on the
+     * heap before it copies them to direct memory.
+     */
+    private ByteBuf inDirectMemory(List<ByteBuffer> buffers) {
+        if (buffers.stream().noneMatch(ByteBuffer::isDirect)) {
+            return copyOf(buffers);
+        }
+        CompositeByteBuf out = netty.alloc().compositeDirectBuffer(Integer.MAX_VALUE);
+        for (ByteBuffer buffer : buffers) {
+            out.addComponent(
+                    true,
+                    buffer.isDirect() ? Unpooled.wrappedBuffer(buffer) : copyOf(List.of(buffer)));
+        }
+        return out;
+    }
+
+    private ByteBuf copyOf(List<ByteBuffer> buffers) {
+        ByteBuf out = netty.alloc().ioBuffer(Math.toIntExact(ReplyEncoder.lengthOf(buffers)));
+        buffers.forEach(buffer -> out.writeBytes(buffer.duplicate()));
+        return out;
+    }
+
+    @Override
+    public long bytesSentOfCurrentWrite() {
+        ChannelOutboundBuffer unsent = netty.channel().unsafe().outboundBuffer();
+        return unsent == null ? 0 : unsent.currentProgress();
+    }
+
+    @Override
+    public void close() {
+        netty.close();
+    }
+
+    @Override
+    public void closeAfter(long millis) {
+        netty.executor().schedule(this::close, millis, TimeUnit.MILLISECONDS);
+    }
+}

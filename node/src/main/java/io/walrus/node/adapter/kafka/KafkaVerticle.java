@@ -1,0 +1,140 @@
+package io.walrus.node.adapter.kafka;
+
+import io.netty.handler.ssl.NotSslRecordException;
+import io.vertx.core.Future;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.net.NetServer;
+import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.node.adapter.tcp.ProtocolOptions;
+import io.walrus.node.observe.status.ConnectionCounts;
+import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Scheduler;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** Accepts Kafka clients on one event loop. All instances of a node share one port. */
+final class KafkaVerticle extends VerticleBase {
+
+    /** What all connections of a node have in common. */
+    record Shared(
+            ApiTable apis,
+            ProtocolOptions options,
+            NodeMemory memory,
+            Supplier<AccessRules> access,
+            ConnectionCounts counts,
+            Scheduler clock,
+            ConnectionLog log,
+            Outages outages) {}
+
+    private static final long CHECKS_PER_LIMIT = 4;
+
+    private final Shared shared;
+    private final int port;
+    private final @Nullable ServerSSLOptions tls;
+    private final Set<KafkaConnection> connections = new HashSet<>();
+    private volatile @Nullable NetServer server;
+
+    /** Runs only while there are connections. */
+    private long checkTimer;
+
+    KafkaVerticle(Shared shared, int port, @Nullable ServerSSLOptions tls) {
+        this.shared = shared;
+        this.port = port;
+        this.tls = tls;
+    }
+
+    @Override
+    public Future<?> start() {
+
+        NetServer created = vertx.createNetServer(shared.options().serverOptions(port, tls));
+        return created.connectHandler(this::serve)
+                .exceptionHandler(this::onHandshakeFailure)
+                .listen()
+                .onSuccess(listening -> server = listening);
+    }
+
+    /** The port that it listens on, once it is deployed. */
+    int port() {
+        return Objects.requireNonNull(server).actualPort();
+    }
+
+    Future<?> secure(ServerSSLOptions changed) {
+        NetServer listening = server;
+        return listening == null ? Future.succeededFuture() : listening.updateSSLOptions(changed);
+    }
+
+    @Override
+    public Future<?> stop() {
+        NetServer listening = server;
+        return listening == null ? Future.succeededFuture() : listening.close();
+    }
+
+    private void serve(NetSocket socket) {
+        ConnectionCounts counts = shared.counts();
+        counts.opened();
+        var connection =
+                new KafkaConnection(
+                        new KafkaSocket(socket),
+                        task -> context.runOnContext(turn -> task.run()),
+                        shared);
+        if (connections.isEmpty()) {
+            checkTimer = vertx.setPeriodic(checkMillis(), tick -> checkTime());
+        }
+        connections.add(connection);
+        socket.exceptionHandler(
+                failure -> {
+                    OutOfMemory.check(failure);
+                    connection.abort();
+                });
+        socket.closeHandler(
+                closed -> {
+                    counts.closed();
+                    connections.remove(connection);
+                    if (connections.isEmpty()) {
+                        vertx.cancelTimer(checkTimer);
+                    }
+                    connection.onClosed();
+                });
+        if (counts.open() > shared.options().connectionsMax()) {
+            counts.refused();
+            connection.abort(
+                    "this node has reached its limit of %d connections (option connectionsMax)"
+                            .formatted(shared.options().connectionsMax()));
+        }
+    }
+
+    private void checkTime() {
+        shared.outages().observe();
+        List.copyOf(connections).forEach(KafkaConnection::checkTime);
+    }
+
+    private void onHandshakeFailure(Throwable failure) {
+        OutOfMemory.check(failure);
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof NotSslRecordException) {
+                shared.log()
+                        .closed(
+                                "a client",
+                                "this port requires TLS, but the client did not use it; set"
+                                        + " security.protocol to SSL, or to SASL_SSL with tokens");
+                return;
+            }
+        }
+        if (failure instanceof SSLException) {
+            shared.log().closed("a client", "the TLS handshake failed: " + failure.getMessage());
+        }
+    }
+
+    private long checkMillis() {
+        long shortest = shared.options().shortestLimitMillis();
+        return Math.max(1, Math.min(KafkaConnection.STALL_MILLIS, shortest) / CHECKS_PER_LIMIT);
+    }
+}

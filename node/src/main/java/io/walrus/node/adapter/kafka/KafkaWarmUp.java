@@ -1,0 +1,130 @@
+package io.walrus.node.adapter.kafka;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntPredicate;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/** What an idempotent Kafka producer and a consumer send most, for the JIT compiler to see. */
+final class KafkaWarmUp {
+    private static final int PRODUCE_VERSION = 12;
+    private static final int FETCH_VERSION = 17;
+    private static final int RECORDS_PER_BATCH = 16;
+    private static final int TIMEOUT_MILLIS = 10_000;
+    private static final int FETCH_BYTES = 1 << 20;
+
+    private KafkaWarmUp() {}
+
+    /** See {@link KafkaListener#exercise}. */
+    static void run(int port, String token, String topic, IntPredicate goesOn) throws IOException {
+        try (var producer = new BlockingClient(port);
+                var consumer = new BlockingClient(port)) {
+            logIn(producer, token);
+            logIn(consumer, token);
+            var lookUp =
+                    new MetadataRequestData()
+                            .setTopics(List.of(new MetadataRequestTopic().setName(topic)));
+            Uuid topicId =
+                    producer.call(lookUp, 12, MetadataResponseData.class)
+                            .topics()
+                            .find(topic)
+                            .topicId();
+            long producerId =
+                    producer.call(
+                                    new InitProducerIdRequestData().setTransactionalId(null),
+                                    4,
+                                    InitProducerIdResponseData.class)
+                            .producerId();
+            for (int turn = 0; goesOn.test(turn); turn++) {
+                int offset = turn * RECORDS_PER_BATCH;
+                Compression codec = turn % 4 == 1 ? Compression.lz4().build() : Compression.NONE;
+                consumer.send(fetch(topicId, offset), FETCH_VERSION);
+                ProduceResponseData stored =
+                        producer.call(
+                                produce(topic, batch(codec, producerId, offset)),
+                                PRODUCE_VERSION,
+                                ProduceResponseData.class);
+                check(stored.responses().iterator().next().partitionResponses().get(0).errorCode());
+                check(
+                        consumer.receive(FetchResponseData.class)
+                                .responses()
+                                .get(0)
+                                .partitions()
+                                .get(0)
+                                .errorCode());
+            }
+        }
+    }
+
+    private static void logIn(BlockingClient client, String token) throws IOException {
+        client.call(
+                new SaslHandshakeRequestData().setMechanism("PLAIN"),
+                1,
+                SaslHandshakeResponseData.class);
+        var login =
+                new SaslAuthenticateRequestData()
+                        .setAuthBytes(("\0warm-up\0" + token).getBytes(StandardCharsets.UTF_8));
+        check(client.call(login, 2, SaslAuthenticateResponseData.class).errorCode());
+    }
+
+    private static MemoryRecords batch(Compression codec, long producerId, int sequence) {
+        var records = new SimpleRecord[RECORDS_PER_BATCH];
+        Arrays.setAll(
+                records,
+                i ->
+                        new SimpleRecord(
+                                1_000L + i, i % 2 == 0 ? null : new byte[8], new byte[20 * i]));
+        return MemoryRecords.withIdempotentRecords(codec, producerId, (short) 0, sequence, records);
+    }
+
+    private static ProduceRequestData produce(String topic, MemoryRecords batch) {
+        var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(TIMEOUT_MILLIS);
+        request.topicData()
+                .add(
+                        new TopicProduceData()
+                                .setName(topic)
+                                .setPartitionData(
+                                        List.of(new PartitionProduceData().setRecords(batch))));
+        return request;
+    }
+
+    private static FetchRequestData fetch(Uuid topicId, long offset) {
+        var partition =
+                new FetchPartition().setFetchOffset(offset).setPartitionMaxBytes(FETCH_BYTES);
+        return new FetchRequestData()
+                .setMinBytes(1)
+                .setMaxWaitMs(TIMEOUT_MILLIS)
+                .setTopics(
+                        List.of(
+                                new FetchTopic()
+                                        .setTopicId(topicId)
+                                        .setPartitions(List.of(partition))));
+    }
+
+    private static void check(short errorCode) {
+        Errors.forCode(errorCode).maybeThrow();
+    }
+}

@@ -1,0 +1,103 @@
+package io.walrus.node.adapter.kafka;
+
+import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.ScramVerifier;
+import java.security.NoSuchAlgorithmException;
+import java.util.Map;
+import java.util.function.Supplier;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.NameCallback;
+import javax.security.sasl.SaslException;
+import org.apache.kafka.common.security.scram.ScramCredential;
+import org.apache.kafka.common.security.scram.ScramCredentialCallback;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.apache.kafka.common.security.scram.internals.ScramSaslServer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One SCRAM login, run by Kafka's own server. It takes two messages and a few hashes; only the
+ * client derives a key from the password.
+ */
+final class ScramExchange {
+
+    /** Kafka parses with regular expressions that recurse for each character of a name. */
+    private static final int MESSAGE_BYTES_MAX = 1024;
+
+    private final ScramVerifier.Mechanism mechanism;
+    private final Supplier<AccessRules> rules;
+    private final AccessGate gate;
+    private final ScramSaslServer server;
+    private String user = "";
+    private @Nullable ScramVerifier verifier;
+
+    ScramExchange(ScramVerifier.Mechanism mechanism, Supplier<AccessRules> rules, AccessGate gate) {
+        this.mechanism = mechanism;
+        this.rules = rules;
+        this.gate = gate;
+        try {
+            this.server = new ScramSaslServer(ofKafka(mechanism), Map.of(), this::lookUp);
+        } catch (NoSuchAlgorithmException everyJdkHasIt) {
+            throw new IllegalStateException(everyJdkHasIt);
+        }
+    }
+
+    static ScramMechanism ofKafka(ScramVerifier.Mechanism mechanism) {
+        return ScramMechanism.forMechanismName(mechanism.saslName());
+    }
+
+    private void lookUp(Callback[] callbacks) {
+        for (Callback callback : callbacks) {
+            if (callback instanceof NameCallback name) {
+                user = name.getDefaultName();
+            } else if (callback instanceof ScramCredentialCallback credential) {
+                ScramVerifier found = rules.get().verifierOf(user, mechanism);
+                verifier = found;
+                credential.scramCredential(
+                        new ScramCredential(
+                                found.salt(),
+                                found.storedKey(),
+                                found.serverKey(),
+                                found.iterations()));
+            }
+        }
+    }
+
+    Authentication.Answer accept(byte[] message) {
+        if (message.length > MESSAGE_BYTES_MAX) {
+            return Authentication.Answer.refused(
+                    "expected a SCRAM message of at most " + MESSAGE_BYTES_MAX + " bytes");
+        }
+        try {
+            byte[] reply = server.evaluateResponse(message);
+            return !server.isComplete()
+                            || (verifier != null && gate.introduceProven(user, verifier))
+                    ? new Authentication.Answer(reply, null)
+                    : Authentication.Answer.refused(wrongCredentials());
+        } catch (SaslException | RuntimeException refused) {
+            return Authentication.Answer.refused(explain(String.valueOf(refused.getMessage())));
+        }
+    }
+
+    /** Kafka's own messages quote what the client sent, which may be a password. */
+    private String explain(String said) {
+        if (said.startsWith("Invalid client credentials")) {
+            return wrongCredentials();
+        }
+        if (said.startsWith("Invalid client nonce")) {
+            return "the client's last SCRAM message has the wrong nonce; upgrade it if it uses"
+                    + " librdkafka before 2.6.1, or set sasl.mechanism to PLAIN";
+        }
+        return "expected a %s message without channel binding, a delegation token or another authorization id"
+                .formatted(mechanism.saslName());
+    }
+
+    private String wrongCredentials() {
+        return "the user name and password match no %s user in this node's tokens file"
+                .formatted(mechanism.saslName());
+    }
+
+    boolean isComplete() {
+        return server.isComplete();
+    }
+}

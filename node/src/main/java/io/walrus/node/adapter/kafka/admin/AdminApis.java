@@ -1,0 +1,95 @@
+package io.walrus.node.adapter.kafka.admin;
+
+import io.walrus.node.adapter.kafka.api.KafkaApi;
+import io.walrus.node.adapter.kafka.api.KafkaReply;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.errors.SecurityDisabledException;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/**
+ * The rows of Metadata and of the administrative APIs.
+ *
+ * <p>The leader is always the first replica, so ElectLeaders finds no election to hold.
+ *
+ * <p>DescribeLogDirs reports the segments that each broker holds. A broker can hold older segments
+ * of a partition without being one of its current replicas.
+ *
+ * <p>Metadata lists the live replicas of the newest segment as in sync. A drained node counts as
+ * offline, like a Kafka broker during a controlled shutdown, but still answers its clients.
+ *
+ * <p>A node that cannot reach a majority lists every member as a broker, and refers its clients to
+ * the others in turn.
+ *
+ * <p>Every broker names itself as the controller. DescribeQuorum shows the real Raft leader, with
+ * the learners as observers. Brokers report no {@code metadata.version}, so kafka-ui shows their
+ * version as unknown.
+ */
+public final class AdminApis {
+
+    private final MetadataApi metadata;
+    private final TopicApis topics;
+    private final ConfigApis configs;
+    private final ConfigResources resources;
+    private final LogDirsApi logDirs;
+    private final QuorumApi quorum;
+    private final ElectionApi elections;
+
+    public AdminApis(KafkaServices services) {
+        var topicConfigs = new TopicConfigs(services.options(), services.memory().recordBytesMax());
+        topicConfigs.warnAboutAll(services.metadata().view());
+        this.logDirs = new LogDirsApi(services);
+        this.quorum = new QuorumApi(services);
+        this.elections = new ElectionApi(services);
+        this.metadata = new MetadataApi(services);
+        this.topics = new TopicApis(services, topicConfigs);
+        this.configs = new ConfigApis(services, topicConfigs);
+        this.resources = new ConfigResources(services);
+    }
+
+    public List<KafkaApi> apis() {
+        return List.of(
+                KafkaApi.query(ApiKeys.METADATA, 0, 13, metadata::metadata),
+                KafkaApi.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, metadata::describeCluster),
+                KafkaApi.of(ApiKeys.CREATE_TOPICS, 2, 7, topics::createTopics),
+                KafkaApi.of(ApiKeys.CREATE_PARTITIONS, 0, 3, topics::createPartitions),
+                KafkaApi.of(ApiKeys.DELETE_TOPICS, 1, 6, topics::deleteTopics),
+                KafkaApi.of(ApiKeys.DELETE_RECORDS, 0, 2, topics::deleteRecords),
+                KafkaApi.query(ApiKeys.DESCRIBE_CONFIGS, 1, 4, configs::describe),
+                KafkaApi.of(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, configs::alterIncrementally),
+                KafkaApi.of(ApiKeys.ALTER_CONFIGS, 0, 2, configs::replace),
+                KafkaApi.query(ApiKeys.LIST_CONFIG_RESOURCES, 0, 1, resources::list),
+                KafkaApi.query(ApiKeys.DESCRIBE_LOG_DIRS, 1, 4, logDirs::describe),
+                KafkaApi.query(ApiKeys.DESCRIBE_QUORUM, 0, 1, quorum::describe),
+                KafkaApi.query(ApiKeys.ELECT_LEADERS, 0, 2, elections::elect),
+                KafkaApi.of(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, AdminApis::noReassignments),
+                KafkaApi.of(ApiKeys.DESCRIBE_CLIENT_QUOTAS, 0, 1, AdminApis::noQuotas),
+                new KafkaApi(ApiKeys.DESCRIBE_ACLS, 1, 3, AdminApis::refuseAcls),
+                new KafkaApi(ApiKeys.CREATE_ACLS, 1, 3, AdminApis::refuseAcls),
+                new KafkaApi(ApiKeys.DELETE_ACLS, 1, 3, AdminApis::refuseAcls));
+    }
+
+    /** The replicas of a partition change at a rollover, which is a single step. */
+    private static CompletionStage<ApiMessage> noReassignments(KafkaRequest request) {
+        return CompletableFuture.completedStage(
+                new ListPartitionReassignmentsResponseData().setErrorMessage(null));
+    }
+
+    private static CompletionStage<ApiMessage> noQuotas(KafkaRequest request) {
+        return CompletableFuture.completedStage(
+                new DescribeClientQuotasResponseData().setErrorMessage(null));
+    }
+
+    /** Tools expect this error from a broker without an authorizer, and continue without ACLs. */
+    private static CompletionStage<KafkaReply> refuseAcls(KafkaRequest request) {
+        return CompletableFuture.failedStage(
+                new SecurityDisabledException(
+                        "Walrus has no ACLs; rights are set in the node's tokens file"));
+    }
+}

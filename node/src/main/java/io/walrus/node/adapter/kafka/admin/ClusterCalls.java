@@ -1,0 +1,154 @@
+package io.walrus.node.adapter.kafka.admin;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.adapter.kafka.api.KafkaTopics;
+import io.walrus.node.adapter.kafka.group.GroupConfigs;
+import io.walrus.node.operation.upgrade.Upgrades;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.protocol.ErrorCode;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The calls that one administrative request makes to the cluster. A call that is refused during a
+ * failover is retried, because Kafka's admin clients leave that to the broker. Any other refusal
+ * fails the stage with Kafka's exception for it.
+ */
+final class ClusterCalls {
+
+    private static final long PAUSE_MILLIS = 100;
+    private static final long RETRY_MILLIS_MAX = 30_000;
+
+    private final KafkaServices services;
+    private final KafkaRequest request;
+    private final long deadlineNanos;
+
+    /**
+     * @param timeoutMillis the client's timeout. Retries end after half of it, so that the client
+     *     still receives the reason
+     */
+    ClusterCalls(KafkaServices services, KafkaRequest request, long timeoutMillis) {
+        this.services = services;
+        this.request = request;
+        long retryMillis = Math.min(Math.max(0, timeoutMillis) / 2, RETRY_MILLIS_MAX);
+        this.deadlineNanos =
+                services.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(retryMillis);
+    }
+
+    /** Returns the current metadata on the event loop, including changes made on other nodes. */
+    CompletionStage<ClusterMetadata> currentView() {
+        return Stages.onEventLoop(request, call(plane -> Refusals.caughtUp(services.metadata())))
+                .thenApply(current -> services.metadata().view());
+    }
+
+    /** Makes a call, and repeats it while it is refused with nothing changed. */
+    <T> CompletionStage<T> call(Function<DataPlane, Future<T>> attempt) {
+        return call(attempt, ErrorCode::mayRetry);
+    }
+
+    /** Like {@link #call(Function)}, but also repeats a call whose outcome is unknown. */
+    <T> CompletionStage<T> callIdempotent(Function<DataPlane, Future<T>> attempt) {
+        return call(attempt, code -> code.mayRetry() || code == ErrorCode.UNKNOWN);
+    }
+
+    /** A topic that is gone after an attempt with an unknown outcome counts as deleted. */
+    CompletionStage<Void> delete(TopicMetadata topic) {
+        var mayHaveHappened = new AtomicBoolean();
+        return callIdempotent(
+                plane ->
+                        plane.delete(StoredTopic.of(topic))
+                                .recover(
+                                        failure -> {
+                                            ErrorCode code = Refusals.from(failure).code();
+                                            if (code == ErrorCode.UNKNOWN) {
+                                                mayHaveHappened.set(true);
+                                            }
+                                            return code == ErrorCode.NO_TOPIC
+                                                            && mayHaveHappened.get()
+                                                    ? Future.succeededFuture()
+                                                    : Future.failedFuture(failure);
+                                        }));
+    }
+
+    GroupConfigs groupConfigs() {
+        return new GroupConfigs(services, request.rights(), this::call);
+    }
+
+    CompletionStage<Void> propose(MetadataCommand command) {
+        return call(
+                plane ->
+                        Refusals.appliedNewFeature(
+                                Upgrades.propose(services.metadata(), command),
+                                "it is safe to repeat the request"));
+    }
+
+    private <T> CompletionStage<T> call(
+            Function<DataPlane, Future<T>> attempt, Predicate<ErrorCode> isRetried) {
+        if (!request.isConnected()) {
+            return CompletableFuture.failedStage(Errors.REQUEST_TIMED_OUT.exception());
+        }
+        return attempt.apply(services.dataPlane())
+                .toCompletionStage()
+                .exceptionallyCompose(
+                        failure -> {
+                            RefusedException refusal = Refusals.from(failure);
+                            if (!isRetried.test(refusal.code())
+                                    || services.scheduler().nanoTime() - deadlineNanos >= 0) {
+                                throw errorOf(refusal.code()).exception(refusal.message());
+                            }
+                            return services.scheduler()
+                                    .delay(PAUSE_MILLIS)
+                                    .thenCompose(paused -> call(attempt, isRetried));
+                        });
+    }
+
+    private static Errors errorOf(ErrorCode code) {
+        return switch (code) {
+            case NO_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            case BAD_TOPIC -> Errors.INVALID_TOPIC_EXCEPTION;
+            case AT_LIMIT -> Errors.POLICY_VIOLATION;
+            case BAD_REQUEST, UNSUPPORTED -> Errors.INVALID_REQUEST;
+            case UNKNOWN -> Errors.REQUEST_TIMED_OUT;
+            default -> code.mayRetry() ? Errors.REQUEST_TIMED_OUT : Errors.UNKNOWN_SERVER_ERROR;
+        };
+    }
+
+    /** Returns a topic that the client may change, or throws Kafka's exception. */
+    TopicMetadata toAdminister(ClusterMetadata view, String name) {
+        TopicMetadata topic = toDescribe(view, name);
+        requireAdmin(name);
+        return topic;
+    }
+
+    /** Only a client with some right on the name learns whether the topic exists. */
+    TopicMetadata toDescribe(ClusterMetadata view, String name) {
+        if (!request.rights().mayDescribe(name)) {
+            throw new TopicAuthorizationException("the token has no right on this topic");
+        }
+        return KafkaTopics.topic(view, name)
+                .orElseThrow(() -> new UnknownTopicOrPartitionException("there is no such topic"));
+    }
+
+    void requireAdmin(String name) {
+        if (!request.rights().mayAdminister(name)) {
+            throw new TopicAuthorizationException(
+                    "this requires the 'admin' right on the topic; rights are set in the node's"
+                            + " tokens file");
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package io.walrus.node.adapter.kafka.admin;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+
+/** Runs the parts of a request, such as one change for each of its topics. */
+final class Stages {
+
+    /** The metadata service limits the number of pending proposals. */
+    private static final int CONCURRENT_MAX = 64;
+
+    private Stages() {}
+
+    /**
+     * Runs a step for each item of an administrative request, once the view is known. As in Kafka,
+     * an item that the request names twice is refused.
+     *
+     * @param failed creates the result of an item whose step throws or fails with Kafka's exception
+     */
+    static <T, R> CompletionStage<List<R>> eachDistinct(
+            CompletionStage<ClusterMetadata> view,
+            Collection<T> items,
+            Function<T, ?> keyOf,
+            BiFunction<ClusterMetadata, T, CompletionStage<R>> step,
+            BiFunction<T, ApiError, R> failed) {
+        Map<Object, List<T>> byKey = new LinkedHashMap<>();
+        items.forEach(
+                item ->
+                        byKey.computeIfAbsent(keyOf.apply(item), key -> new ArrayList<>(1))
+                                .add(item));
+        return view.handle((known, failure) -> byKey.values())
+                .thenCompose(
+                        groups ->
+                                each(
+                                        groups,
+                                        same ->
+                                                view.thenCompose(
+                                                                known ->
+                                                                        step.apply(
+                                                                                known, only(same)))
+                                                        .exceptionally(
+                                                                failure ->
+                                                                        failed.apply(
+                                                                                same.get(0),
+                                                                                errorOf(
+                                                                                        failure)))));
+    }
+
+    private static <T> T only(List<T> same) {
+        if (same.size() > 1) {
+            throw new InvalidRequestException("the request names this resource more than once");
+        }
+        return same.get(0);
+    }
+
+    /** Any other exception is a bug, which fails the whole request. */
+    private static ApiError errorOf(Throwable failure) {
+        Throwable cause = Errors.maybeUnwrapException(failure);
+        if (cause instanceof ApiException refused) {
+            return new ApiError(Errors.forException(refused), refused.getMessage());
+        }
+        throw new CompletionException(cause);
+    }
+
+    /** Runs a step for each item, a few at a time, and returns the results in the same order. */
+    static <T, R> CompletionStage<List<R>> each(
+            Collection<T> items, Function<T, CompletionStage<R>> step) {
+        List<CompletableFuture<R>> results = new ArrayList<>(items.size());
+        for (T item : items) {
+            CompletableFuture<?> turn =
+                    results.size() < CONCURRENT_MAX
+                            ? CompletableFuture.completedFuture(null)
+                            : results.get(results.size() - CONCURRENT_MAX);
+            results.add(turn.thenCompose(before -> step.apply(item)));
+        }
+        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> results.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** Returns a stage whose dependents run on the request's event loop. */
+    static <T> CompletionStage<T> onEventLoop(KafkaRequest request, CompletionStage<T> stage) {
+        return stage.whenCompleteAsync((result, failure) -> {}, request.eventLoop());
+    }
+}

@@ -1,0 +1,54 @@
+package io.walrus.node.adapter.kafka.api;
+
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.node.adapter.spi.KafkaOptions;
+import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.operation.transaction.Transactions;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.storage.LogDirectory;
+import io.walrus.node.storage.write.WriteGate;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Scheduler;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * The parts of the node that handlers use. There is one instance per node.
+ *
+ * @param self this node's identity in leases and seals
+ * @param gate reports whether this node holds the lease of a segment
+ * @param groupThread runs the tasks of the group coordinator in order, one at a time
+ * @param random the source of producer ids, which any thread may use
+ */
+public record KafkaServices(
+        LeaseHolder self,
+        DataPlaneWiring plane,
+        MetadataService metadata,
+        Supplier<Set<Integer>> liveNodes,
+        Scheduler scheduler,
+        NodeMemory memory,
+        WriteGate gate,
+        Supplier<RaftStatus> raft,
+        LogDirectory directory,
+        KafkaOptions options,
+        KafkaTopics topics,
+        Brokers brokers,
+        Executor groupThread,
+        RandomGenerator random) {
+
+    public int nodeId() {
+        return self.nodeId();
+    }
+
+    public DataPlane dataPlane() {
+        return plane.dataPlane();
+    }
+
+    public Transactions transactions() {
+        return plane.transactions();
+    }
+}

@@ -1,0 +1,55 @@
+package io.walrus.node.adapter.kafka.data;
+
+import io.walrus.node.adapter.kafka.api.KafkaApi;
+import io.walrus.node.adapter.kafka.api.KafkaReply;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/**
+ * The APIs that write and read records, for one node.
+ *
+ * <p>A {@code KafkaShareConsumer} logs "The cluster does not support the share group protocol" at
+ * once, and throws that error when its current {@code poll} times out.
+ */
+public final class DataApis {
+
+    private final KafkaServices services;
+    private final FetchSessions sessions;
+    private final OffsetQueries offsets;
+    private final Pipelines pipelines;
+
+    /** One for each event loop, which is where batches are converted. */
+    private final Map<Thread, Decompression> decompressions = new ConcurrentHashMap<>();
+
+    public DataApis(KafkaServices services) {
+        this.services = services;
+        this.sessions = new FetchSessions(services);
+        this.pipelines = new Pipelines(services);
+        this.offsets = new OffsetQueries(services);
+    }
+
+    /** Produce is offered from version 0, because older librdkafka does not compress otherwise. */
+    public List<KafkaApi> apis() {
+        return List.of(
+                new KafkaApi(ApiKeys.PRODUCE, 0, 12, this::produce),
+                new KafkaApi(ApiKeys.FETCH, 4, 17, sessions::fetch),
+                KafkaApi.of(ApiKeys.LIST_OFFSETS, 1, 7, offsets::listOffsets),
+                KafkaApi.of(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, offsets::epochEnds),
+                KafkaApi.query(
+                        ApiKeys.DESCRIBE_PRODUCERS,
+                        0,
+                        0,
+                        request -> new ProducerQuery(services, request).start()));
+    }
+
+    private CompletionStage<KafkaReply> produce(KafkaRequest request) {
+        Decompression decompression =
+                decompressions.computeIfAbsent(Thread.currentThread(), loop -> new Decompression());
+        return new Produce(services, request, decompression, pipelines).start();
+    }
+}

@@ -1,0 +1,33 @@
+package io.walrus.node.adapter.kafka.data;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Applies {@code min.insync.replicas} where it asks for more than every append needs anyway. */
+final class InSyncReplicas {
+
+    private InSyncReplicas() {}
+
+    /** As in Kafka, a minimum above the replication factor means all replicas. */
+    static void require(TopicMetadata partition, KafkaServices services) {
+        long configured =
+                TopicSettings.number(partition.settings(), TopicSettings.IN_SYNC_REPLICAS_MIN, 1);
+        SegmentMetadata segment = partition.lastSegment();
+        if (configured <= segment.ackQuorum()) {
+            return;
+        }
+        ClusterMetadata view = services.metadata().view();
+        long needed =
+                Math.min(configured, Math.min(view.replicasOf(partition), view.nodes().size()));
+        int inSync = segment.liveHolders(view, services.liveNodes().get()).size();
+        if (needed > segment.ackQuorum() && inSync < needed) {
+            throw Errors.NOT_ENOUGH_REPLICAS.exception(
+                    "the topic's min.insync.replicas requires %d live replicas, found %d; nothing was stored"
+                            .formatted(needed, inSync));
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package io.walrus.node.adapter.kafka.data;
+
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.Brokers;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.operation.read.TopicOffsets;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers ListOffsets and OffsetForLeaderEpoch, one partition after the other. Any node answers,
+ * because applications see the errors of these requests.
+ */
+final class OffsetQueries {
+
+    /** The first version of ListOffsets whose reply has an epoch. */
+    private static final int VERSION_WITH_EPOCH = 4;
+
+    /** The first version that can ask for the maximum timestamp. */
+    private static final int VERSION_WITH_MAX = 7;
+
+    private final KafkaServices services;
+    private final TimestampSearch search;
+
+    private record Query(KafkaRequest request, Partitions partitions, PartitionReads reads) {
+        TopicMetadata find(String topic, int index, int clientEpoch) {
+            return partitions.find(topic, index, request.rights()::mayDescribe, clientEpoch);
+        }
+    }
+
+    OffsetQueries(KafkaServices services) {
+        this.services = services;
+        this.search = new TimestampSearch(services);
+    }
+
+    CompletionStage<ListOffsetsResponseData> listOffsets(KafkaRequest request) {
+        var reads = new PartitionReads(services, request);
+        return needsCurrentView(request.data(ListOffsetsRequestData.class))
+                ? reads.catchUp().thenCompose(isCurrent -> listOffsets(request, reads, isCurrent))
+                : listOffsets(request, reads, false);
+    }
+
+    /**
+     * The start of a partition is in the metadata, where a DeleteRecords may just have moved it.
+     */
+    private boolean needsCurrentView(ListOffsetsRequestData data) {
+        var partitions = new Partitions(services);
+        for (var topic : data.topics()) {
+            for (ListOffsetsPartition wanted : topic.partitions()) {
+                int index = wanted.partitionIndex();
+                if (partitions.isBehind(topic.name(), index, wanted.currentLeaderEpoch())
+                        || wanted.timestamp() == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private CompletionStage<ListOffsetsResponseData> listOffsets(
+            KafkaRequest request, PartitionReads reads, boolean isCurrent) {
+        var response = new ListOffsetsResponseData();
+        var query = new Query(request, new Partitions(services), reads);
+        CompletionStage<?> all = CompletableFuture.completedStage(null);
+        for (var topic : request.data(ListOffsetsRequestData.class).topics()) {
+            var topicResponse = new ListOffsetsTopicResponse().setName(topic.name());
+            response.topics().add(topicResponse);
+            for (ListOffsetsPartition wanted : topic.partitions()) {
+                var result =
+                        new ListOffsetsPartitionResponse()
+                                .setPartitionIndex(wanted.partitionIndex());
+                topicResponse.partitions().add(result);
+                all =
+                        all.thenCompose(before -> list(query, topic.name(), wanted, isCurrent))
+                                .thenAccept(found -> report(found, request.version(), result))
+                                .exceptionally(failure -> fail(result::setErrorCode, failure));
+            }
+        }
+        return all.thenApply(done -> response);
+    }
+
+    private static void report(
+            Optional<TimestampSearch.Found> found,
+            int version,
+            ListOffsetsPartitionResponse result) {
+        if (found.isPresent()) {
+            TimestampSearch.Found record = found.get();
+            result.setOffset(record.topicOffset())
+                    .setTimestamp(record.timestampMillis())
+                    .setLeaderEpoch(version < VERSION_WITH_EPOCH ? -1 : record.leaderEpoch());
+        }
+    }
+
+    private static @Nullable Void fail(Consumer<Short> errorCode, Throwable failure) {
+        errorCode.accept(Partitions.readError(failure).code());
+        return null;
+    }
+
+    private CompletionStage<Optional<TimestampSearch.Found>> list(
+            Query query, String topic, ListOffsetsPartition wanted, boolean isCurrent) {
+        long time = wanted.timestamp();
+        KafkaRequest request = query.request();
+        TopicMetadata partition =
+                query.find(topic, wanted.partitionIndex(), wanted.currentLeaderEpoch());
+        if (time == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
+            if (!isCurrent && !query.partitions().leads(partition)) {
+                throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+            }
+            return CompletableFuture.completedStage(
+                    bound(partition, TopicOffsets.startOf(partition)));
+        }
+        boolean isMax =
+                time == ListOffsetsRequest.MAX_TIMESTAMP && request.version() >= VERSION_WITH_MAX;
+        if (time < ListOffsetsRequest.EARLIEST_TIMESTAMP && !isMax) {
+            throw Errors.UNSUPPORTED_VERSION.exception();
+        }
+        return query.reads().readCurrent(partition, extent -> list(extent, time, request));
+    }
+
+    private CompletionStage<Optional<TimestampSearch.Found>> list(
+            PartitionReads.Extent extent, long time, KafkaRequest request) {
+        TopicMetadata partition = extent.partition();
+        long end =
+                extent.endFor(
+                        PartitionReads.isolationOf(
+                                request.data(ListOffsetsRequestData.class).isolationLevel()));
+        if (time == ListOffsetsRequest.LATEST_TIMESTAMP) {
+            return CompletableFuture.completedStage(bound(partition, end));
+        }
+        return time == ListOffsetsRequest.MAX_TIMESTAMP
+                ? search.findLatest(partition, end, request)
+                : search.find(partition, end, time, request);
+    }
+
+    private static Optional<TimestampSearch.Found> bound(
+            TopicMetadata partition, long topicOffset) {
+        return Optional.of(
+                new TimestampSearch.Found(
+                        topicOffset, -1, LeaderEpochs.at(partition, topicOffset)));
+    }
+
+    CompletionStage<OffsetForLeaderEpochResponseData> epochEnds(KafkaRequest request) {
+        var reads = new PartitionReads(services, request);
+        return needsCurrentView(request.data(OffsetForLeaderEpochRequestData.class))
+                ? reads.catchUp().thenCompose(isCurrent -> epochEnds(request, reads))
+                : epochEnds(request, reads);
+    }
+
+    private boolean needsCurrentView(OffsetForLeaderEpochRequestData data) {
+        var partitions = new Partitions(services);
+        for (var topic : data.topics()) {
+            for (OffsetForLeaderPartition wanted : topic.partitions()) {
+                int epoch = Math.max(wanted.currentLeaderEpoch(), wanted.leaderEpoch());
+                if (partitions.isBehind(topic.topic(), wanted.partition(), epoch)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private CompletionStage<OffsetForLeaderEpochResponseData> epochEnds(
+            KafkaRequest request, PartitionReads reads) {
+        var response = new OffsetForLeaderEpochResponseData();
+        var query = new Query(request, new Partitions(services), reads);
+        CompletionStage<?> all = CompletableFuture.completedStage(null);
+        for (var topic : request.data(OffsetForLeaderEpochRequestData.class).topics()) {
+            var topicResponse = new OffsetForLeaderTopicResult().setTopic(topic.topic());
+            response.topics().add(topicResponse);
+            for (OffsetForLeaderPartition wanted : topic.partitions()) {
+                var result = new EpochEndOffset().setPartition(wanted.partition());
+                topicResponse.partitions().add(result);
+                all =
+                        all.thenCompose(before -> endOfEpoch(query, topic.topic(), wanted))
+                                .thenAccept(end -> reportEnd(end, wanted.leaderEpoch(), result))
+                                .exceptionally(failure -> fail(result::setErrorCode, failure));
+            }
+        }
+        return all.thenApply(done -> response);
+    }
+
+    private static void reportEnd(long end, int epoch, EpochEndOffset result) {
+        result.setEndOffset(end).setLeaderEpoch(end < 0 ? -1 : epoch);
+    }
+
+    /** An epoch that the partition has not reached has no end, but only its leader can say so. */
+    private static CompletionStage<Long> endOfEpoch(
+            Query query, String topic, OffsetForLeaderPartition wanted) {
+        TopicMetadata partition =
+                query.find(topic, wanted.partition(), wanted.currentLeaderEpoch());
+        int epoch = wanted.leaderEpoch();
+        if (epoch < 0) {
+            return CompletableFuture.completedStage(-1L);
+        }
+        OptionalLong sealedEnd = LeaderEpochs.sealedEndOf(partition, epoch);
+        if (sealedEnd.isPresent()) {
+            return CompletableFuture.completedStage(sealedEnd.getAsLong());
+        }
+        return query.reads()
+                .readCurrent(
+                        partition,
+                        extent ->
+                                CompletableFuture.completedStage(
+                                        epoch > Brokers.leaderEpoch(extent.partition())
+                                                ? -1
+                                                : LeaderEpochs.sealedEndOf(
+                                                                extent.partition(), epoch)
+                                                        .orElse(extent.end())));
+    }
+}

@@ -1,0 +1,105 @@
+package io.walrus.node.adapter.kafka.data;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.Brokers;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.adapter.kafka.api.KafkaTopics;
+import io.walrus.node.segment.Refusals;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The partitions of one request in one view of the metadata, and the brokers that lead them. */
+final class Partitions {
+
+    private final ClusterMetadata view;
+    private final List<Node> brokers;
+    private final int nodeId;
+
+    Partitions(KafkaServices services) {
+        this.view = services.metadata().view();
+        this.brokers = services.brokers().all(view);
+        this.nodeId = services.nodeId();
+    }
+
+    ClusterMetadata view() {
+        return view;
+    }
+
+    /**
+     * Returns a partition that the client has the right to use.
+     *
+     * @throws ApiException if there is none
+     */
+    TopicMetadata find(String topic, int index, Predicate<String> right) {
+        if (!right.test(topic)) {
+            throw Errors.TOPIC_AUTHORIZATION_FAILED.exception();
+        }
+        return KafkaTopics.partition(view, topic, index)
+                .orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
+    }
+
+    /**
+     * Like the other overload, for a request that names a leader epoch. An older epoch is served,
+     * because every rollover raises it.
+     */
+    TopicMetadata find(String topic, int index, Predicate<String> right, int clientEpoch) {
+        TopicMetadata partition = find(topic, index, right);
+        if (clientEpoch > Brokers.leaderEpoch(partition)) {
+            throw Errors.UNKNOWN_LEADER_EPOCH.exception();
+        }
+        return partition;
+    }
+
+    /** Whether a client may have heard of this partition or epoch from a node that is ahead. */
+    boolean isBehind(String topic, int index, int clientEpoch) {
+        return KafkaTopics.partition(view, topic, index)
+                .filter(partition -> clientEpoch <= Brokers.leaderEpoch(partition))
+                .isEmpty();
+    }
+
+    boolean leads(TopicMetadata partition) {
+        return partition.lastSegment().leaderNode() == nodeId;
+    }
+
+    /** Whether a client could reach the partition's leader directly, on another broker. */
+    boolean isLedByOtherBroker(TopicMetadata partition) {
+        int leader = partition.lastSegment().leaderNode();
+        return leader != nodeId && brokers.stream().anyMatch(broker -> broker.id() == leader);
+    }
+
+    /** The broker that a client should use for a partition. */
+    record Leader(Node broker, int epoch) {}
+
+    Optional<Leader> leader(TopicMetadata partition) {
+        return Brokers.leader(brokers, partition)
+                .map(broker -> new Leader(broker, Brokers.leaderEpoch(partition)));
+    }
+
+    /** The error for a failed read; consumers throw on any code that Kafka would not send. */
+    static Errors readError(Throwable failure) {
+        if (Errors.maybeUnwrapException(failure) instanceof ApiException refused) {
+            return Errors.forException(refused);
+        }
+        return switch (Refusals.of(failure).code()) {
+            case NO_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            case DAMAGED -> Errors.CORRUPT_MESSAGE;
+            case STORAGE_FAILED -> Errors.KAFKA_STORAGE_ERROR;
+            default -> Errors.NOT_LEADER_OR_FOLLOWER;
+        };
+    }
+
+    /** Completes when all the stages have. */
+    static CompletionStage<Void> all(List<CompletionStage<?>> stages) {
+        return CompletableFuture.allOf(
+                stages.stream()
+                        .map(CompletionStage::toCompletableFuture)
+                        .toArray(CompletableFuture<?>[]::new));
+    }
+}

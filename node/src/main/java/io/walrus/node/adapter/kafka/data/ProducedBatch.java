@@ -1,0 +1,272 @@
+package io.walrus.node.adapter.kafka.data;
+
+import io.walrus.node.storage.format.Payloads;
+import io.walrus.node.storage.format.ProducerEpoch;
+import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.utils.ByteUtils;
+
+/**
+ * A Kafka record batch, converted to entries in {@link RecordFormat}.
+ *
+ * <p>Kafka's classes check the batch and decompress it. The records are converted in one pass into
+ * one array, because Kafka's iterator allocates several objects for each.
+ *
+ * @param records the encoded records, each with room for its entry header
+ * @param first identifies the producer and the first record, if the producer is idempotent
+ */
+record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
+
+    /** A record has at least a length, attributes, two deltas, two lengths and a header count. */
+    private static final int RECORD_BYTES_MIN = 7;
+
+    /** The buffer objects that refer to one record on its way to the log. */
+    private static final int OBJECT_BYTES = 128;
+
+    /**
+     * A batch that is checked and measured, but not converted yet. Its methods throw an {@link
+     * org.apache.kafka.common.errors.ApiException} with the error for the producer.
+     *
+     * @param stored the bytes after the batch's header
+     */
+    record Measured(
+            DefaultRecordBatch batch, ByteBuffer stored, Decompression.Size size, int count) {
+
+        /** Measures the only batch of some records, without allocating memory for its size. */
+        static Measured of(MemoryRecords records, BatchRules rules, Decompression decompression) {
+            return orCorrupt(() -> measure(records, rules, decompression));
+        }
+
+        /** An estimate of the heap that the converted records occupy. */
+        long convertedBytes() {
+            return size.bytes + (long) count * (growthBytes(batch) + OBJECT_BYTES);
+        }
+
+        /**
+         * The memory to reserve until the batch is stored, with the copies that forward or store
+         * it.
+         */
+        long memoryBytes() {
+            return convertedBytes() + (NodeMemory.COPIES - 1L) * size.bytes;
+        }
+
+        ProducedBatch convert(BatchRules rules, Decompression decompression) {
+            return orCorrupt(
+                    () ->
+                            new ProducedBatch(
+                                    ProducedBatch.convert(
+                                            decompression.recordsOf(
+                                                    batch, stored.duplicate(), size),
+                                            batch,
+                                            rules),
+                                    sequenceOf(batch)));
+        }
+    }
+
+    private static Measured measure(
+            MemoryRecords records, BatchRules rules, Decompression decompression) {
+        if (!(records.firstBatch() instanceof DefaultRecordBatch batch)) {
+            throw new InvalidRecordException("expected a record batch of format version 2");
+        }
+        rules.checkSent(batch.sizeInBytes());
+        batch.ensureValid();
+        ByteBuffer stored =
+                records.buffer()
+                        .slice()
+                        .limit(batch.sizeInBytes())
+                        .position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+        int count = countOf(batch);
+        Decompression.Size size = decompression.measure(batch, stored, rules.bytesMax());
+        if (count > size.bytes / RECORD_BYTES_MIN) {
+            throw new InvalidRecordException(
+                    "%d records cannot fit in %d bytes".formatted(count, size.bytes));
+        }
+        if (count > RecordCommand.BATCH_RECORDS_MAX || size.bytes > rules.bytesMax()) {
+            throw new RecordTooLargeException(
+                    "a batch may have at most %d records and %d bytes, found %d and %d; lower the producer's batch size"
+                            .formatted(
+                                    RecordCommand.BATCH_RECORDS_MAX,
+                                    rules.bytesMax(),
+                                    count,
+                                    size.bytes));
+        }
+        var measured = new Measured(batch, stored, size, count);
+        if (measured.convertedBytes() > rules.memoryBytesMax()) {
+            throw new RecordTooLargeException(
+                    "a batch of %d records with %d bytes needs more memory than this node allows; lower the producer's batch size, or give the node more heap"
+                            .formatted(count, size.bytes));
+        }
+        return measured;
+    }
+
+    /** Runs a step that reads a batch. Kafka's classes trust the lengths that they find in it. */
+    static <T> T orCorrupt(Supplier<T> step) {
+        try {
+            return step.get();
+        } catch (BufferUnderflowException
+                | IllegalArgumentException
+                | IndexOutOfBoundsException malformed) {
+            throw new CorruptRecordException("the batch is malformed: " + malformed, malformed);
+        }
+    }
+
+    private static int roomBytes(DefaultRecordBatch batch) {
+        return batch.isTransactional() ? Payloads.TRANSACTIONAL_ROOM_BYTES : Payloads.ROOM_BYTES;
+    }
+
+    /** The most by which a record grows: the room for its header, and its timestamp. */
+    private static int growthBytes(DefaultRecordBatch batch) {
+        return roomBytes(batch) + Long.BYTES;
+    }
+
+    private static int countOf(DefaultRecordBatch batch) {
+        if (batch.isControlBatch()) {
+            throw new InvalidRecordException(
+                    "expected records, found a control batch; end a transaction with EndTxn");
+        }
+        int count = batch.countOrNull();
+        long offsets = batch.lastOffset() - batch.baseOffset() + 1;
+        if (count < 1 || count != offsets) {
+            throw new InvalidRecordException(
+                    "expected at least one record and one offset for each, found %d records and %d offsets"
+                            .formatted(count, offsets));
+        }
+        return count;
+    }
+
+    private static ProducerSequence sequenceOf(DefaultRecordBatch batch) {
+        if (!batch.hasProducerId()) {
+            return ProducerSequence.NONE;
+        }
+        if (batch.baseSequence() < 0 || batch.producerEpoch() < 0) {
+            throw new InvalidRecordException(
+                    "expected a sequence number and an epoch of at least 0, found %d and %d"
+                            .formatted(batch.baseSequence(), batch.producerEpoch()));
+        }
+        return new ProducerEpoch(batch.producerId(), batch.producerEpoch())
+                .at(batch.baseSequence());
+    }
+
+    private static List<ByteBuffer> convert(
+            ByteBuffer in, DefaultRecordBatch batch, BatchRules rules) {
+        int count = batch.countOrNull();
+        long baseTimestamp = batch.baseTimestamp();
+        int sentBytes = batch.sizeInBytes();
+        boolean keepsTimestamps = rules.keepsTimestamps();
+        int negative = rules.checkRecords(in.duplicate(), count, baseTimestamp);
+        var records = new ArrayList<ByteBuffer>(count);
+        ByteBuffer out =
+                ByteBuffer.allocate(
+                        in.remaining()
+                                + count * growthBytes(batch)
+                                + negative * NegativeTimestamps.BYTES_MAX);
+        int end = in.limit();
+        int roomBytes = roomBytes(batch);
+        for (int i = 0; i < count; i++) {
+            int length = checked(ByteUtils.readVarint(in), in);
+            in.limit(in.position() + length);
+            int start = out.position() + roomBytes;
+            convertRecord(in, out.position(start), baseTimestamp, keepsTimestamps);
+            rules.checkRecord(out.position() - start, sentBytes);
+            if (!keepsTimestamps) {
+                NegativeTimestamps.requireNone(out, start);
+            }
+            records.add(ByteBuffer.wrap(out.array(), start, out.position() - start));
+            requireEnd(in);
+            in.limit(end);
+        }
+        requireEnd(in);
+        return records;
+    }
+
+    /** Kafka puts the headers after the value, and Walrus before it. */
+    private static void convertRecord(
+            ByteBuffer in, ByteBuffer out, long baseTimestamp, boolean keepsTimestamp) {
+        int flagsAt = out.position();
+        out.put((byte) 0);
+        in.get();
+        long timestamp = baseTimestamp + ByteUtils.readVarlong(in);
+        int flags = 0;
+        if (keepsTimestamp && timestamp >= 0) {
+            flags |= RecordFormat.TIMESTAMP;
+            out.putLong(timestamp);
+        }
+        // The offset delta, which the log assigns anew.
+        ByteUtils.readVarint(in);
+        int keyLength = ByteUtils.readVarint(in);
+        if (keyLength >= 0) {
+            flags |= RecordFormat.KEY;
+            copy(in, keyLength, keyLength, out);
+        }
+        int valueLength = ByteUtils.readVarint(in);
+        int valueAt = in.position();
+        in.position(valueAt + checked(Math.max(0, valueLength), in));
+        flags |= convertHeaders(in, out, keepsTimestamp ? timestamp : NegativeTimestamps.NONE);
+        if (valueLength < 0) {
+            flags |= RecordFormat.NULL_VALUE;
+        } else {
+            out.put(out.position(), in, valueAt, valueLength)
+                    .position(out.position() + valueLength);
+        }
+        out.put(flagsAt, (byte) flags);
+    }
+
+    private static int convertHeaders(ByteBuffer in, ByteBuffer out, long timestamp) {
+        int count = checked(ByteUtils.readVarint(in), in);
+        int storedCount = count + (timestamp < 0 ? 1 : 0);
+        if (storedCount == 0) {
+            return 0;
+        }
+        if (storedCount > RecordFormat.HEADERS_MAX) {
+            throw new InvalidRecordException(
+                    "a record may have at most %d headers, found %d"
+                            .formatted(RecordFormat.HEADERS_MAX, storedCount));
+        }
+        ByteUtils.writeUnsignedVarint(storedCount, out);
+        if (timestamp < 0) {
+            NegativeTimestamps.writeHeader(timestamp, out);
+        }
+        for (int i = 0; i < count; i++) {
+            int nameLength = ByteUtils.readVarint(in);
+            copy(in, nameLength, nameLength, out);
+            int valueLength = Math.max(-1, ByteUtils.readVarint(in));
+            copy(in, Math.max(0, valueLength), valueLength + 1, out);
+        }
+        return RecordFormat.HEADERS;
+    }
+
+    private static void copy(ByteBuffer in, int length, int prefix, ByteBuffer out) {
+        checked(length, in);
+        ByteUtils.writeUnsignedVarint(prefix, out);
+        out.put(out.position(), in, in.position(), length).position(out.position() + length);
+        in.position(in.position() + length);
+    }
+
+    static int checked(int length, ByteBuffer in) {
+        if (length < 0 || length > in.remaining()) {
+            throw new InvalidRecordException(
+                    "expected a length of 0 to %d in a record, found %d"
+                            .formatted(in.remaining(), length));
+        }
+        return length;
+    }
+
+    private static void requireEnd(ByteBuffer in) {
+        if (in.hasRemaining()) {
+            throw new InvalidRecordException(
+                    "found %d unexpected bytes after a record".formatted(in.remaining()));
+        }
+    }
+}

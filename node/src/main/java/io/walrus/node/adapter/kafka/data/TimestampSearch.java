@@ -1,0 +1,393 @@
+package io.walrus.node.adapter.kafka.data;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.plane.IndexedTimestamp;
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.read.ReadResult;
+import io.walrus.node.storage.read.RecordSink;
+import io.walrus.node.storage.read.RecordSink.Isolation;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.protocol.RecordFormat;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Finds the first record whose producer timestamp is at or after a time, or is the latest.
+ *
+ * <p>Producer timestamps are in no order, so a search visits the segments one by one. The index of
+ * a compressed segment says where to start reading, if at all. Any other segment is scanned, and
+ * skipped in later searches if its latest timestamp is too early. Any thread may call; the lock
+ * guards those remembered timestamps.
+ *
+ * <p>{@code offsetsForTimes} starts {@code message.timestamp.after.max.ms} before the given time,
+ * so it can miss a native record whose timestamp lies further ahead of its append.
+ */
+final class TimestampSearch {
+
+    private static final int SEGMENTS_REMEMBERED_MAX = 10_000;
+
+    /** One read occupies a storage worker for at most this many bytes. */
+    private static final int READ_BYTES = 1 << 20;
+
+    /** A record that was found. */
+    record Found(long topicOffset, long timestampMillis, int leaderEpoch) {}
+
+    private final KafkaServices services;
+    private final Map<StoredSegment, Long> latestBySegment = new LinkedHashMap<>();
+
+    TimestampSearch(KafkaServices services) {
+        this.services = services;
+    }
+
+    /**
+     * Searches a partition.
+     *
+     * @param end the topic offset at which the search ends
+     * @return empty if no record is that late
+     */
+    CompletionStage<Optional<Found>> find(
+            TopicMetadata partition, long end, long timestampMillis, KafkaRequest request) {
+        long earliestAppend =
+                Math.max(
+                        0,
+                        timestampMillis
+                                - TopicSettings.timestampAfterMillisMax(partition.settings()));
+        CompletionStage<CursorPosition> start =
+                services.dataPlane()
+                        .placeAt(StoredTopic.of(partition), earliestAppend)
+                        .recover(
+                                refused ->
+                                        Future.failedFuture(
+                                                Errors.NOT_LEADER_OR_FOLLOWER.exception()))
+                        .toCompletionStage();
+        return start.thenCompose(
+                place -> {
+                    long from =
+                            TopicOffsets.offsetOf(partition, place)
+                                    .orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception);
+                    var search = new Search(partition, from, end, request);
+                    return withMemory(request, () -> search.first(0, timestampMillis));
+                });
+    }
+
+    /**
+     * Finds the first record with the latest timestamp.
+     *
+     * @return empty if no record has a timestamp
+     */
+    CompletionStage<Optional<Found>> findLatest(
+            TopicMetadata partition, long end, KafkaRequest request) {
+        var search = new Search(partition, 0, end, request);
+        return withMemory(
+                request, () -> search.latest(partition.segments().size() - 1, Optional.empty()));
+    }
+
+    /** A read from another node arrives as one reply, which needs memory. */
+    private <T> CompletionStage<T> withMemory(
+            KafkaRequest request, Supplier<CompletionStage<T>> search) {
+        NodeMemory memory = services.memory();
+        return request.awaitMemory(
+                        memory.budget(NodeMemory.Use.REPLIES),
+                        Math.max(READ_BYTES, memory.entryBytesMax()))
+                .thenCompose(reserved -> reserved.closeAfter(search));
+    }
+
+    private synchronized long rememberedLatest(StoredSegment segment) {
+        return latestBySegment.getOrDefault(segment, Long.MAX_VALUE);
+    }
+
+    private synchronized void remember(StoredSegment segment, long latestMillis) {
+        latestBySegment.put(segment, latestMillis);
+        if (latestBySegment.size() > SEGMENTS_REMEMBERED_MAX) {
+            latestBySegment.remove(latestBySegment.keySet().iterator().next());
+        }
+    }
+
+    private static long timestampOf(ByteBuffer record, int start, long appendedMillis) {
+        if ((record.get(start) & RecordFormat.TIMESTAMP) != 0) {
+            return RecordFormat.timeAt(record, start + 1);
+        }
+        long negative = NegativeTimestamps.read(record, start);
+        return negative < 0 ? negative : appendedMillis;
+    }
+
+    private static boolean reaches(Optional<Found> found, long millis) {
+        return found.filter(record -> record.timestampMillis() >= millis).isPresent();
+    }
+
+    /** One search in the topic offsets {@code [start, end)}. */
+    private final class Search {
+        private final TopicMetadata partition;
+        private final long start;
+        private final long end;
+        private final KafkaRequest request;
+
+        Search(TopicMetadata partition, long start, long end, KafkaRequest request) {
+            this.partition = partition;
+            this.start = Math.max(start, TopicOffsets.startOf(partition));
+            this.end = end;
+            this.request = request;
+        }
+
+        /** Searches the segments from an index on. */
+        CompletionStage<Optional<Found>> first(int fromIndex, long millis) {
+            for (int i = fromIndex; i < partition.segments().size(); i++) {
+                SegmentMetadata segment = partition.segments().get(i);
+                int nextIndex = i + 1;
+                if (mayReach(segment, millis)) {
+                    return lookUp(segment, millis)
+                            .thenCompose(index -> scan(segment, index, millis))
+                            .thenComposeAsync(
+                                    found ->
+                                            reaches(found, millis)
+                                                    ? CompletableFuture.completedStage(found)
+                                                    : first(nextIndex, millis),
+                                    request.eventLoop());
+                }
+            }
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+
+        /** Searches backward from an index, because the newest segment rules out most others. */
+        CompletionStage<Optional<Found>> latest(int fromIndex, Optional<Found> best) {
+            long millis = best.map(Found::timestampMillis).orElse(0L);
+            for (int i = fromIndex; i >= 0; i--) {
+                SegmentMetadata segment = partition.segments().get(i);
+                int nextIndex = i - 1;
+                if (mayReach(segment, millis)) {
+                    return latestIn(segment, millis)
+                            .thenComposeAsync(
+                                    found ->
+                                            latest(
+                                                    nextIndex,
+                                                    reaches(found, millis) ? found : best),
+                                    request.eventLoop());
+                }
+            }
+            return CompletableFuture.completedStage(best);
+        }
+
+        /** May be empty if the segment's latest timestamp is below the minimum. */
+        private CompletionStage<Optional<Found>> latestIn(SegmentMetadata segment, long millisMin) {
+            return lookUp(segment, Long.MAX_VALUE)
+                    .thenCompose(
+                            index -> {
+                                long bound =
+                                        index.map(IndexedTimestamp::latestMillis)
+                                                .orElseGet(() -> rememberedLatest(stored(segment)));
+                                if (bound < millisMin) {
+                                    return CompletableFuture.completedStage(Optional.empty());
+                                }
+                                return index.isEmpty()
+                                        ? scan(segment, index, bound)
+                                        : confirm(segment, bound);
+                            });
+        }
+
+        /** Reads the record that the index names, or all if its timestamp is in fact negative. */
+        private CompletionStage<Optional<Found>> confirm(SegmentMetadata segment, long millis) {
+            return lookUp(segment, millis)
+                    .thenCompose(index -> scan(segment, index, millis))
+                    .thenCompose(
+                            found ->
+                                    reaches(found, millis)
+                                            ? CompletableFuture.completedStage(found)
+                                            : scan(segment, Optional.empty(), millis));
+        }
+
+        private boolean mayReach(SegmentMetadata segment, long millis) {
+            return request.isConnected()
+                    && !segment.isGivenUp()
+                    && startOf(segment) < endOf(segment)
+                    && rememberedLatest(stored(segment)) >= millis;
+        }
+
+        private CompletionStage<Optional<IndexedTimestamp>> lookUp(
+                SegmentMetadata segment, long millis) {
+            if (segment.state() != SegmentState.SEALED) {
+                return CompletableFuture.completedStage(Optional.empty());
+            }
+            long offset = startOf(segment) - baseOf(segment);
+            return services.dataPlane()
+                    .timestampIn(stored(segment), offset, millis)
+                    .otherwise(Optional.empty())
+                    .map(
+                            index -> {
+                                if (offset == 0 && index.isPresent()) {
+                                    remember(stored(segment), index.get().latestMillis());
+                                }
+                                return index;
+                            })
+                    .toCompletionStage();
+        }
+
+        /** Returns the first record that is dated that late, or else the latest one. */
+        private CompletionStage<Optional<Found>> scan(
+                SegmentMetadata segment, Optional<IndexedTimestamp> index, long millis) {
+            long from = index.map(it -> baseOf(segment) + it.offset()).orElse(startOf(segment));
+            boolean isWhole =
+                    segment.state() == SegmentState.SEALED
+                            && from == baseOf(segment)
+                            && endOf(segment) == from + segment.count().orElseThrow();
+            var scan = new Scan(partition, from, endOf(segment), millis, request);
+            scan.step();
+            return scan.result.thenApply(
+                    found -> {
+                        if (isWhole && !reaches(found, millis)) {
+                            remember(
+                                    stored(segment), found.map(Found::timestampMillis).orElse(-1L));
+                        }
+                        return found;
+                    });
+        }
+
+        private StoredSegment stored(SegmentMetadata segment) {
+            return StoredSegment.of(partition, segment.number());
+        }
+
+        private long baseOf(SegmentMetadata segment) {
+            return segment.baseOffset().orElse(end);
+        }
+
+        private long startOf(SegmentMetadata segment) {
+            return Math.max(start, baseOf(segment));
+        }
+
+        private long endOf(SegmentMetadata segment) {
+            return segment.count().isPresent()
+                    ? Math.min(end, baseOf(segment) + segment.count().getAsLong())
+                    : end;
+        }
+    }
+
+    /** Reads the topic offsets up to {@code end}, on one thread at a time. */
+    private final class Scan implements RecordSink {
+        private final CompletableFuture<Optional<Found>> result = new CompletableFuture<>();
+
+        private final TopicMetadata partition;
+        private final long end;
+        private final long wantedMillis;
+        private final KafkaRequest request;
+        private long next;
+
+        /** The segment that is being read. */
+        private SegmentMetadata current;
+
+        private long readBytes;
+
+        /** The first record with the latest timestamp so far. */
+        private long peakMillis = -1;
+
+        private long peakOffset;
+
+        Scan(
+                TopicMetadata partition,
+                long from,
+                long end,
+                long wantedMillis,
+                KafkaRequest request) {
+            this.partition = partition;
+            this.next = from;
+            this.current = partition.firstSegment();
+            this.end = end;
+            this.wantedMillis = wantedMillis;
+            this.request = request;
+        }
+
+        void step() {
+            if (!request.isConnected()) {
+                result.completeExceptionally(Errors.REQUEST_TIMED_OUT.exception());
+            } else if (next >= end || peakMillis >= wantedMillis) {
+                int epoch = LeaderEpochs.at(partition, peakOffset);
+                result.complete(
+                        Optional.of(new Found(peakOffset, peakMillis, epoch))
+                                .filter(found -> peakMillis >= 0));
+            } else {
+                read();
+            }
+        }
+
+        private void read() {
+            long from = next;
+            readBytes = 0;
+            var unused =
+                    CompletableFuture.completedStage(from)
+                            .thenApply(
+                                    offset -> TopicOffsets.placeOf(partition, offset).orElseThrow())
+                            .thenCompose(
+                                    place -> services.plane().reads().read(partition, place, this))
+                            .thenAccept(ended -> afterRead(from, ended))
+                            .exceptionally(
+                                    failure -> {
+                                        result.completeExceptionally(failure);
+                                        return null;
+                                    });
+        }
+
+        private void afterRead(long from, ReadResult ended) {
+            // Without an entry, only the result shows how far the read has crossed holes.
+            if (next == from) {
+                next = TopicOffsets.offsetOf(partition, ended.next()).orElse(from);
+            }
+            if (next <= from) {
+                throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+            }
+            request.eventLoop().execute(this::step);
+        }
+
+        /** As in Kafka, a search can find an aborted record, which the consumer then skips. */
+        @Override
+        public Isolation isolation() {
+            return Isolation.UNCOMMITTED;
+        }
+
+        @Override
+        public void startSegment(SegmentMetadata segment) {
+            current = segment;
+        }
+
+        @Override
+        public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
+            long topicOffset = current.baseOffset().orElseThrow() + offset;
+            if (topicOffset >= end) {
+                next = end;
+            }
+            if (next >= end || readBytes >= READ_BYTES) {
+                return false;
+            }
+            int start = EntryHeader.bodyStart(offset, stored);
+            long millis =
+                    EntryHeader.isRecord(stored)
+                            ? timestampOf(stored, start, appendedMillis)
+                            : appendedMillis;
+            if (millis > peakMillis) {
+                peakMillis = millis;
+                peakOffset = topicOffset;
+            }
+            next = topicOffset + 1;
+            readBytes += stored.limit() - start + Long.BYTES;
+            return peakMillis < wantedMillis;
+        }
+
+        @Override
+        public int bytesWanted() {
+            return READ_BYTES;
+        }
+    }
+}

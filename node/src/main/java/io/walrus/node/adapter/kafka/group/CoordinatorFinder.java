@@ -1,0 +1,267 @@
+package io.walrus.node.adapter.kafka.group;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicKind;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.adapter.kafka.api.KafkaTransactions;
+import io.walrus.node.operation.kafkagroup.CommittedOffsets;
+import io.walrus.node.operation.topic.NewTopic;
+import io.walrus.node.operation.topic.StateReplicas;
+import io.walrus.node.operation.transaction.Transactions;
+import io.walrus.node.operation.wait.Waiters;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.FailureLog;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FindCoordinatorRequest;
+import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers FindCoordinator, and creates the internal topic for the first group or transactional id.
+ */
+final class CoordinatorFinder {
+
+    private static final long BROKER_MILLIS_MAX = 500;
+
+    private final KafkaServices services;
+    private final FailureLog failedCreations =
+            new FailureLog(() -> "creating " + OffsetsTopic.NAME);
+    private final FailureLog failedPreparations =
+            new FailureLog(() -> "creating " + TopicKind.TRANSACTIONS_TOPIC);
+
+    /** The latest attempt to create the topic, guarded by this object's lock. */
+    private @Nullable CompletableFuture<Reply> creation;
+
+    CoordinatorFinder(KafkaServices services) {
+        this.services = services;
+    }
+
+    CompletionStage<FindCoordinatorResponseData> find(KafkaRequest request) {
+        var data = request.data(FindCoordinatorRequestData.class);
+        if (data.keyType() == CoordinatorType.TRANSACTION.id()) {
+            return findForTransactions(request);
+        }
+        if (data.keyType() != CoordinatorType.GROUP.id()) {
+            return CompletableFuture.completedStage(answer(request, key -> refuse(data.keyType())));
+        }
+        List<String> groups =
+                request.version() >= FindCoordinatorRequest.MIN_BATCHED_VERSION
+                        ? data.coordinatorKeys()
+                        : List.of(data.key());
+        return createTopic()
+                .thenCompose(created -> awaitBrokers(groups).thenApply(waited -> created))
+                .thenApply(
+                        created -> {
+                            if (created instanceof Reply.Err err) {
+                                return answer(request, key -> unavailable(err.message()));
+                            }
+                            ClusterMetadata view = services.metadata().view();
+                            List<Node> brokers = services.brokers().all(view);
+                            return answer(
+                                    request,
+                                    key ->
+                                            coordinator(
+                                                    view,
+                                                    brokers,
+                                                    CommittedOffsets.partitionOf(key)));
+                        });
+    }
+
+    /**
+     * A coordinator is not a broker while it is drained but has not handed over, and until the next
+     * heartbeat after its drain has ended. A healthy cluster should show no error for that.
+     */
+    private CompletionStage<Void> awaitBrokers(List<String> groups) {
+        List<String> awaited = withoutBroker(groups);
+        return awaited.isEmpty()
+                ? CompletableFuture.completedStage(null)
+                : services.plane()
+                        .waiters()
+                        .until(
+                                Waiters.Event.LEADER,
+                                awaited,
+                                () -> withoutBroker(groups).isEmpty(),
+                                BROKER_MILLIS_MAX);
+    }
+
+    /** Returns the groups' partitions of the offsets topic whose leader is not a broker. */
+    private List<String> withoutBroker(List<String> groups) {
+        ClusterMetadata view = services.metadata().view();
+        List<Integer> brokers = services.brokers().all(view).stream().map(Node::id).toList();
+        return groups.stream()
+                .map(CommittedOffsets::partitionOf)
+                .distinct()
+                .flatMap(index -> CommittedOffsets.partition(view, index).stream())
+                .filter(partition -> !brokers.contains(partition.lastSegment().leaderNode()))
+                .map(TopicMetadata::name)
+                .toList();
+    }
+
+    private CompletionStage<FindCoordinatorResponseData> findForTransactions(KafkaRequest request) {
+        return services.transactions()
+                .prepare()
+                .map(Reply.ok())
+                .otherwise(Refusals::of)
+                .map(
+                        prepared -> {
+                            if (prepared instanceof Reply.Err err) {
+                                failedPreparations.failed(err.message());
+                            } else {
+                                failedPreparations.succeeded();
+                            }
+                            return answer(
+                                    request, id -> transactionCoordinator(request, id, prepared));
+                        })
+                .toCompletionStage();
+    }
+
+    /** Any broker can serve a producer, but the coordinator's own node saves a hop. */
+    private Coordinator transactionCoordinator(KafkaRequest request, String id, Reply prepared) {
+        try {
+            KafkaTransactions.checkedId(request, id);
+        } catch (ApiException refused) {
+            return error(Errors.forException(refused), String.valueOf(refused.getMessage()));
+        }
+        if (prepared instanceof Reply.Err err) {
+            // With this code, the Java producer and librdkafka give up at once and show the
+            // message.
+            return err.code() == ErrorCode.UNSUPPORTED
+                    ? error(Errors.CLUSTER_AUTHORIZATION_FAILED, err.message())
+                    : unavailable(err.message());
+        }
+        ClusterMetadata view = services.metadata().view();
+        return view.topic(Transactions.topicOf(Transactions.coordinatorOf(id)))
+                .flatMap(partition -> services.brokers().leader(view, partition))
+                .map(CoordinatorFinder::at)
+                .orElseGet(
+                        () ->
+                                unavailable(
+                                        "the transactional id has no coordinator at the moment; try again"));
+    }
+
+    private static Coordinator at(Node broker) {
+        return new Coordinator()
+                .setNodeId(broker.id())
+                .setHost(broker.host())
+                .setPort(broker.port())
+                .setErrorMessage(null);
+    }
+
+    private static Coordinator refuse(byte keyType) {
+        return error(
+                Errors.INVALID_REQUEST,
+                keyType == CoordinatorType.SHARE.id()
+                        ? "Walrus does not support share groups; use a consumer group"
+                        : "expected key type 0 for a consumer group or 1 for a transactional id, got "
+                                + keyType);
+    }
+
+    private CompletionStage<Reply> createTopic() {
+        ClusterMetadata view = services.metadata().view();
+        if (CommittedOffsets.partition(view, 0).isPresent()) {
+            return CompletableFuture.completedStage(Reply.ok());
+        }
+
+        var attempt = new CompletableFuture<Reply>();
+        synchronized (this) {
+            if (creation != null && !creation.isDone()) {
+                return creation;
+            }
+            creation = attempt;
+        }
+        createTopic(services).thenApply(this::logged).thenAccept(attempt::complete);
+        return attempt;
+    }
+
+    /** Creates the offsets topic unless it exists. Never fails. */
+    static CompletionStage<Reply> createTopic(KafkaServices services) {
+        return services.dataPlane()
+                .create(
+                        new NewTopic(
+                                OffsetsTopic.NAME,
+                                CommittedOffsets.PARTITIONS,
+                                StateReplicas.ofShared(
+                                        services.metadata().view(), OffsetsTopic.NAME)))
+                .map(Reply.ok())
+                .otherwise(Refusals::of)
+                .toCompletionStage();
+    }
+
+    /** Clients retry without showing the message, so the operator has to find it in the log. */
+    private Reply logged(Reply creation) {
+        if (creation instanceof Reply.Err err) {
+            failedCreations.failed(err.message());
+        } else {
+            failedCreations.succeeded();
+        }
+        return creation;
+    }
+
+    private Coordinator coordinator(ClusterMetadata view, List<Node> brokers, int index) {
+        Optional<SegmentMetadata> open =
+                CommittedOffsets.partition(view, index).flatMap(TopicMetadata::openSegment);
+        if (open.isEmpty()) {
+            return unavailable("the group has no coordinator at the moment; try again");
+        }
+        int leader = open.get().leaderNode();
+        if (leader == services.nodeId() && !services.plane().committedOffsets().hasLease(index)) {
+            return unavailable(Refusals.unreachable().message());
+        }
+        return brokers.stream()
+                .filter(broker -> broker.id() == leader)
+                .map(CoordinatorFinder::at)
+                .findFirst()
+                .orElseGet(
+                        () ->
+                                unavailable(
+                                        "node %d is down or has no Kafka port, and the group is moving to another node; try again"
+                                                .formatted(leader)));
+    }
+
+    private static Coordinator unavailable(String message) {
+        return error(Errors.COORDINATOR_NOT_AVAILABLE, message);
+    }
+
+    private static Coordinator error(Errors error, String message) {
+        return new Coordinator()
+                .setNodeId(-1)
+                .setPort(-1)
+                .setErrorCode(error.code())
+                .setErrorMessage(message);
+    }
+
+    private static FindCoordinatorResponseData answer(
+            KafkaRequest request, Function<String, Coordinator> find) {
+        var data = request.data(FindCoordinatorRequestData.class);
+        if (request.version() >= FindCoordinatorRequest.MIN_BATCHED_VERSION) {
+            return new FindCoordinatorResponseData()
+                    .setCoordinators(
+                            Batches.distinct(data.coordinatorKeys(), key -> key).stream()
+                                    .map(key -> find.apply(key).setKey(key))
+                                    .toList());
+        }
+        Coordinator found = find.apply(data.key());
+        return new FindCoordinatorResponseData()
+                .setErrorCode(found.errorCode())
+                .setErrorMessage(found.errorMessage())
+                .setNodeId(found.nodeId())
+                .setHost(found.host())
+                .setPort(found.port());
+    }
+}

@@ -1,0 +1,299 @@
+package io.walrus.node.adapter.kafka.group;
+
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.ViewChange;
+import io.walrus.node.adapter.kafka.api.KafkaTopics;
+import io.walrus.node.operation.kafkagroup.CommittedOffsets;
+import io.walrus.node.operation.kafkagroup.StoredOffsets;
+import io.walrus.node.plane.FailingRequests;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.EscapingLogger;
+import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
+import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.InvalidGroupIdException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a {@link Shard} for each partition of the offsets topic that this node coordinates.
+ *
+ * <p>Any thread may call. The shards belong to one thread. Its queue is bounded by the number of
+ * connections, since each has one such request in flight. Kafka's coordinator classes are not
+ * loaded until this node has a group.
+ *
+ * <p>Committed offsets and group membership are stored in the hidden topic {@code
+ * __group.0.kafka-offsets}, which is created for the first group with three partitions and the
+ * cluster's default number of replicas. A commit is as durable as an acknowledged entry. The leader
+ * of each partition coordinates its groups. When that node stops, fails or cannot write, the groups
+ * move to another node, and their members keep their assignments. They also move after about 32 MiB
+ * of changes, and away from a node that has no Kafka port.
+ *
+ * <p>A minority of wrong clocks cannot make offsets expire early.
+ */
+final class Coordinators implements AutoCloseable {
+
+    private static final System.Logger LOG = EscapingLogger.named(Coordinators.class.getName());
+
+    static final int GROUP_ID_LENGTH_MAX = 255;
+
+    private static final List<String> PARTITION_NAMES =
+            IntStream.range(0, CommittedOffsets.PARTITIONS)
+                    .mapToObj(CommittedOffsets::nameOf)
+                    .toList();
+
+    private final CommittedOffsets offsets;
+    private final MetadataService metadata;
+    private final KafkaTopics topics;
+    private final Scheduler scheduler;
+    private final ClusterClock clock;
+    private final FailingRequests outcomes;
+    private final Shard.Settings settings;
+    private final Executor thread;
+    private volatile boolean isClosed;
+
+    private final Map<StoredOffsets, Shard> shards = new LinkedHashMap<>();
+    private MetadataService.@Nullable Subscription changes;
+    private @Nullable TopicImage image;
+
+    Coordinators(
+            CommittedOffsets offsets,
+            MetadataService metadata,
+            KafkaTopics topics,
+            Scheduler scheduler,
+            ClusterClock clock,
+            FailingRequests outcomes,
+            Executor thread,
+            Shard.Settings settings) {
+        this.offsets = offsets;
+        this.metadata = metadata;
+        this.topics = topics;
+        this.scheduler = scheduler;
+        this.clock = clock;
+        this.outcomes = outcomes;
+        this.settings = settings;
+        this.thread = thread;
+        offsets.reports().describeWith(stored -> read(stored, GroupDescriptions::of));
+        offsets.reports()
+                .findTopicsWith((stored, group) -> read(stored, shard -> shard.topicsOf(group)));
+        // Sessions and offsets must expire even if no client asks for their groups.
+        offsets.whenLoaded(
+                stored -> {
+                    if (!stored.state().isEmpty()) {
+                        run(stored, shard -> CompletableFuture.completedStage(true));
+                    }
+                });
+    }
+
+    /**
+     * Runs {@code work} on the coordinator's thread. Fails with the exception that Kafka uses if
+     * this node cannot answer for the group, or if the client may not use it.
+     *
+     * @param api names the request in the health check, if it keeps failing
+     * @param mayUse must accept all {@linkplain Shard#topicsOf topics} of the group
+     */
+    <T> CompletionStage<T> run(
+            ApiKeys api,
+            String group,
+            Predicate<String> mayUse,
+            Function<Shard, CompletionStage<T>> work) {
+        if (group.length() > GROUP_ID_LENGTH_MAX) {
+            return CompletableFuture.failedStage(tooLong(group));
+        }
+        return run(
+                api,
+                CommittedOffsets.partitionOf(group),
+                shard -> {
+                    if (!shard.allows(group, mayUse)) {
+                        throw forbidden(group);
+                    }
+                    return work.apply(shard);
+                });
+    }
+
+    static InvalidGroupIdException tooLong(String group) {
+        return new InvalidGroupIdException(
+                "expected a group id of at most %d characters, got %d"
+                        .formatted(GROUP_ID_LENGTH_MAX, group.length()));
+    }
+
+    static GroupAuthorizationException forbidden(String group) {
+        return new GroupAuthorizationException(
+                "this token lacks the right for a topic that group %s reads or has offsets in; use another token or group id"
+                        .formatted(group));
+    }
+
+    /** Runs a ListGroups for each partition whose open segment this node leads. */
+    <T> CompletionStage<List<T>> runAll(Function<Shard, CompletionStage<T>> work) {
+        return Batches.map(
+                IntStream.range(0, CommittedOffsets.PARTITIONS)
+                        .filter(offsets::isLedHere)
+                        .boxed()
+                        .toList(),
+                index -> run(ApiKeys.LIST_GROUPS, index, work));
+    }
+
+    private <T> CompletionStage<T> run(
+            ApiKeys api, int index, Function<Shard, CompletionStage<T>> work) {
+        // The node that sent the client here may have created the topic a moment ago.
+        CompletionStage<Boolean> known =
+                CommittedOffsets.partition(metadata.view(), index).isPresent()
+                        ? CompletableFuture.completedStage(true)
+                        : metadata.catchUp();
+        return known.thenCompose(isUpToDate -> offsets.stored(index))
+                .exceptionally(
+                        failure -> {
+                            throw notLoaded(index, Refusals.of(failure));
+                        })
+                .thenCompose(stored -> run(stored, work))
+                .whenComplete((result, failure) -> report(api, index, failure));
+    }
+
+    /**
+     * A client is stuck only if the node that should coordinate its group cannot. Any other node
+     * sends it on, and the other errors are part of the group protocol.
+     */
+    private void report(ApiKeys api, int index, @Nullable Throwable failure) {
+        String partition = PARTITION_NAMES.get(index);
+        if (failure == null || !isUnavailable(failure) || !offsets.isLedHere(index)) {
+            outcomes.succeeded(partition, api.name);
+            return;
+        }
+        // A JoinGroup waits for the other members, so the time before a failure does not count.
+        outcomes.failed(
+                partition,
+                api.name,
+                scheduler.nanoTime(),
+                ErrorCode.NO_LEADER,
+                "the group coordinator answers " + Errors.forException(failure));
+    }
+
+    private static boolean isUnavailable(Throwable failure) {
+        return switch (Errors.forException(failure)) {
+            case NOT_COORDINATOR,
+                    COORDINATOR_LOAD_IN_PROGRESS,
+                    COORDINATOR_NOT_AVAILABLE,
+                    UNKNOWN_SERVER_ERROR ->
+                    true;
+            default -> false;
+        };
+    }
+
+    /** Returns whether this node leads a group's partition and holds its lease at this moment. */
+    boolean hasLease(String group) {
+        return offsets.hasLease(CommittedOffsets.partitionOf(group));
+    }
+
+    private ApiException notLoaded(int index, Reply.Err cause) {
+        if (!offsets.hasLease(index)) {
+            return Errors.NOT_COORDINATOR.exception();
+        }
+        return cause.code().mayRetry()
+                ? new CoordinatorLoadInProgressException(cause.message())
+                : new CoordinatorNotAvailableException(cause.message());
+    }
+
+    private <T> CompletionStage<T> run(
+            StoredOffsets stored, Function<Shard, CompletionStage<T>> work) {
+        return CompletableFuture.supplyAsync(() -> work.apply(shardOf(stored)), thread)
+                .thenCompose(result -> result)
+                .whenComplete((result, failure) -> logUnexpected(failure));
+    }
+
+    private <T> CompletionStage<T> read(StoredOffsets stored, Function<Shard, T> query) {
+        return run(stored, query.andThen(CompletableFuture::completedStage));
+    }
+
+    private Shard shardOf(StoredOffsets stored) {
+        if (isClosed || stored.log().isBroken() || !stored.log().isCoordinator()) {
+            throw Errors.NOT_COORDINATOR.exception();
+        }
+        Shard shard = shards.get(stored);
+        if (shard == null) {
+            shard = Shard.load(stored, image(), thread, scheduler, clock, settings);
+            shards.put(stored, shard);
+            stored.log().ended().thenRunAsync(() -> unload(stored), thread);
+        }
+        shard.followMarkers();
+        return shard;
+    }
+
+    private void unload(StoredOffsets stored) {
+        if (!isClosed) {
+            Optional.ofNullable(shards.remove(stored)).ifPresent(Shard::unload);
+        }
+    }
+
+    private TopicImage image() {
+        if (image == null) {
+            changes = metadata.onChange(change -> thread.execute(() -> onChange(change)));
+            image = new TopicImage(metadata.view(), topics);
+        }
+        return image;
+    }
+
+    private void onChange(ViewChange change) {
+        if (isClosed || change.view().version() <= image().version()) {
+            return;
+        }
+        TopicImage.Delta delta = image().deltaTo(change);
+        var next = new TopicImage(change.view(), topics);
+        image = next;
+        if (!delta.isEmpty()) {
+            shards.values().forEach(shard -> shard.onTopicsChanged(delta, next));
+        }
+    }
+
+    /** Kafka's own exceptions are answers for the client; anything else is a bug. */
+    static void logUnexpected(@Nullable Throwable failure) {
+        if (failure != null && Errors.forException(failure) == Errors.UNKNOWN_SERVER_ERROR) {
+            OutOfMemory.check(failure);
+            LOG.log(System.Logger.Level.ERROR, "an operation on a Kafka group failed", failure);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (isClosed) {
+            return;
+        }
+        isClosed = true;
+        offsets.whenLoaded(stored -> {});
+        try {
+            CompletableFuture.runAsync(this::unloadAll, thread)
+                    .get(GroupThread.CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException failed) {
+            LOG.log(System.Logger.Level.WARNING, "the Kafka groups did not stop cleanly", failed);
+        }
+    }
+
+    private void unloadAll() {
+        if (changes != null) {
+            changes.close();
+        }
+        shards.values().forEach(Shard::unload);
+        shards.clear();
+    }
+}

@@ -1,0 +1,246 @@
+package io.walrus.node.adapter.kafka.group;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.KafkaRights;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.operation.kafkagroup.CommittedOffsets;
+import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
+import io.walrus.node.operation.kafkagroup.OffsetsState;
+import io.walrus.node.operation.kafkagroup.StateRecord;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.protocol.Reply;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.coordinator.group.GroupConfig;
+import org.apache.kafka.coordinator.group.GroupConfigManager;
+import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
+import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
+
+/**
+ * Reads and changes the configs of groups for one request. As in Kafka, a group need not exist to
+ * have configs, and they stay when it is deleted. Failures are Kafka's exceptions.
+ *
+ * <p>The configs are stored and backed up with the committed offsets, for at most 2,000 groups in
+ * each partition of the offsets topic.
+ */
+public final class GroupConfigs {
+
+    /** The others belong to kinds of groups that Walrus lacks. */
+    private static final List<String> NAMES =
+            GroupConfig.configNames().stream()
+                    .filter(name -> name.startsWith("consumer."))
+                    .sorted()
+                    .toList();
+
+    private static final ShareGroupConfig SHARE_GROUPS = ShareGroupConfig.fromProps(Map.of());
+
+    /** A config and its value for one group. */
+    public record Value(ConfigDef.ConfigKey key, String value, boolean isSet) {}
+
+    /** Retries a call during a failover, and fails with Kafka's exception if it is refused. */
+    public interface Cluster {
+        <T> CompletionStage<T> call(Function<DataPlane, Future<T>> attempt);
+    }
+
+    private final KafkaServices services;
+    private final KafkaRights rights;
+    private final Cluster cluster;
+
+    public GroupConfigs(KafkaServices services, KafkaRights rights, Cluster cluster) {
+        this.services = services;
+        this.rights = rights;
+        this.cluster = cluster;
+    }
+
+    /** Returns every config of a group, including those that have their defaults. */
+    public CompletionStage<List<Value>> describe(ClusterMetadata view, String group) {
+        return read(view, group, OffsetApis.mayInspect(rights))
+                .thenApply(set -> NAMES.stream().map(name -> valueOf(name, set)).toList());
+    }
+
+    private static Value valueOf(String name, Map<String, String> set) {
+        ConfigDef.ConfigKey key = keyOf(GroupConfig.CONFIG_DEF, name);
+        return new Value(
+                key,
+                set.getOrDefault(name, String.valueOf(key.defaultValue)),
+                set.containsKey(name));
+    }
+
+    /**
+     * Sets some configs of a group, and returns those that {@code isReset} accepts to their
+     * defaults. Either all changes are stored or none is.
+     */
+    public CompletionStage<?> alter(
+            ClusterMetadata view,
+            String group,
+            Map<String, String> set,
+            Predicate<String> isReset,
+            boolean validatesOnly) {
+        Map<String, String> values = checked(set);
+        List<StateRecord.Config> changes =
+                NAMES.stream()
+                        .filter(isReset.or(values::containsKey))
+                        .map(name -> new StateRecord.Config(group, name, values.get(name)))
+                        .toList();
+        return read(view, group, rights::mayAdminister)
+                .thenCompose(
+                        before ->
+                                validatesOnly || (before.isEmpty() && values.isEmpty())
+                                        ? CompletableFuture.completedStage(null)
+                                        : write(group, changes));
+    }
+
+    /** Kafka's limits keep every heartbeat interval below every session timeout. */
+    private static Map<String, String> checked(Map<String, String> set) {
+        var values = new HashMap<String, String>();
+        set.forEach((name, value) -> values.put(name, checked(name, value)));
+        return values;
+    }
+
+    private static String checked(String name, String value) {
+        if (!NAMES.contains(name)) {
+            String why =
+                    GroupConfig.configNames().contains(name)
+                            ? "Walrus does not support %s groups, so %s would have no effect"
+                                    .formatted(name.substring(0, name.indexOf('.')), name)
+                            : "unknown group config " + name;
+            throw new InvalidConfigurationException(
+                    why + "; the group configs are " + String.join(", ", NAMES));
+        }
+        try {
+            GroupConfig.validate(Map.of(name, value), ShardFactory.CONFIG, SHARE_GROUPS);
+        } catch (ConfigException malformed) {
+            throw new InvalidConfigurationException(malformed.getMessage(), malformed);
+        } catch (InvalidConfigurationException outOfRange) {
+            throw new InvalidConfigurationException(
+                    "%s must be between %s and %s, got %s"
+                            .formatted(name, limitOf(name, "min"), limitOf(name, "max"), value),
+                    outOfRange);
+        }
+        return String.valueOf(GroupConfig.CONFIG_DEF.parse(Map.of(name, value)).get(name));
+    }
+
+    /** Kafka's own message only names a broker config, which Walrus does not show. */
+    private static Object limitOf(String name, String bound) {
+        String limit = name.replace("consumer.", "group.consumer." + bound + ".");
+        return keyOf(GroupCoordinatorConfig.CONFIG_DEF, limit).defaultValue;
+    }
+
+    private static ConfigDef.ConfigKey keyOf(ConfigDef definitions, String name) {
+        return Objects.requireNonNull(definitions.configKeys().get(name), name);
+    }
+
+    private CompletionStage<Map<String, String>> read(
+            ClusterMetadata view, String group, Predicate<String> mayUse) {
+        if (group.isEmpty()) {
+            throw new InvalidRequestException("expected the id of a group, got an empty name");
+        }
+        if (group.length() > Coordinators.GROUP_ID_LENGTH_MAX) {
+            throw Coordinators.tooLong(group);
+        }
+        return CommittedOffsets.partition(view, CommittedOffsets.partitionOf(group))
+                .map(own -> ask(own, group, List.of()))
+                .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()))
+                .thenApply(
+                        found -> {
+                            KafkaGroupSettings settings = found.orElse(KafkaGroupSettings.NONE);
+                            if (!settings.topics().stream().allMatch(mayUse)) {
+                                throw Coordinators.forbidden(group);
+                            }
+                            return settings.configs();
+                        });
+    }
+
+    private CompletionStage<?> write(String group, List<StateRecord.Config> changes) {
+        return CoordinatorFinder.createTopic(services)
+                .thenCompose(
+                        created -> {
+                            if (created instanceof Reply.Err err) {
+                                throw Errors.REQUEST_TIMED_OUT.exception(err.message());
+                            }
+                            TopicMetadata own =
+                                    CommittedOffsets.partition(
+                                                    services.metadata().view(),
+                                                    CommittedOffsets.partitionOf(group))
+                                            .orElseThrow(Errors.REQUEST_TIMED_OUT::exception);
+                            return ask(own, group, changes);
+                        })
+                .thenApply(stored -> stored.orElseThrow(GroupConfigs::tooOld));
+    }
+
+    private static InvalidRequestException tooOld() {
+        return new InvalidRequestException(
+                "group configs need Walrus 0.3.0, but the group's coordinator runs an earlier release; upgrade every node");
+    }
+
+    /** The result is empty if the coordinator runs 0.2.0, which knows no configs. */
+    private CompletionStage<Optional<KafkaGroupSettings>> ask(
+            TopicMetadata own, String group, List<StateRecord.Config> changes) {
+        return cluster.call(
+                plane ->
+                        plane.kafkaGroupConfigs(StoredTopic.of(own), group, changes)
+                                .map(Optional::of)
+                                .recover(Refusals.orElse(Reason.PEER_TOO_OLD, Optional.empty())));
+    }
+
+    /** Returns the ids of the groups that have configs, whatever the client's rights are. */
+    public CompletionStage<List<String>> list(ClusterMetadata view) {
+        List<TopicMetadata> partitions =
+                IntStream.range(0, CommittedOffsets.PARTITIONS)
+                        .boxed()
+                        .flatMap(index -> CommittedOffsets.partition(view, index).stream())
+                        .toList();
+        return Batches.map(partitions, this::configuredIn)
+                .thenApply(lists -> lists.stream().flatMap(List::stream).toList());
+    }
+
+    private CompletionStage<List<String>> configuredIn(TopicMetadata own) {
+        return cluster.call(
+                plane ->
+                        plane.configuredKafkaGroups(StoredTopic.of(own))
+                                .recover(Refusals.orElse(Reason.PEER_TOO_OLD, List.of())));
+    }
+
+    /** Gives Kafka's coordinator the stored configs. Only the coordinator's thread may call. */
+    static final class Manager extends GroupConfigManager {
+
+        private final OffsetsState state;
+        private final Map<String, Map<String, String>> applied = new HashMap<>();
+
+        Manager(OffsetsState state) {
+            super(Map.of(), ShardFactory.CONFIG, SHARE_GROUPS);
+            this.state = state;
+        }
+
+        @Override
+        public Optional<GroupConfig> groupConfig(String group) {
+            Map<String, String> stored = state.configsOf(group);
+            if (!stored.equals(applied.getOrDefault(group, Map.of()))) {
+                var properties = new Properties();
+                properties.putAll(stored);
+                updateGroupConfig(group, properties);
+                applied.compute(group, (id, before) -> stored.isEmpty() ? null : stored);
+            }
+            return super.groupConfig(group);
+        }
+    }
+}

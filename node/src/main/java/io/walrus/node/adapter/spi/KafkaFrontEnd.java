@@ -1,0 +1,99 @@
+package io.walrus.node.adapter.spi;
+
+import io.vertx.core.Deployable;
+import io.vertx.core.Future;
+import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.metadata.KafkaAddress;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.observe.status.ConnectionCounts;
+import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.storage.LogDirectory;
+import io.walrus.node.storage.write.WriteGate;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Scheduler;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Serves Kafka clients for one node. The methods are called in the order of their declaration. */
+public interface KafkaFrontEnd {
+
+    /**
+     * The parts of the node that the listener uses.
+     *
+     * @param access the rules that are currently in force
+     * @param connections counts the connections of the native port and the Kafka port together
+     */
+    record Node(
+            LeaseHolder self,
+            DataPlaneWiring plane,
+            MetadataService metadata,
+            Supplier<Set<Integer>> liveNodes,
+            Scheduler scheduler,
+            NodeMemory memory,
+            WriteGate gate,
+            Supplier<AccessRules> access,
+            ConnectionCounts connections,
+            Supplier<RaftStatus> raft,
+            LogDirectory directory) {}
+
+    /** Loads the classes of Kafka's messages, which blocks. It can run while the node starts. */
+    void prepare();
+
+    /** Creates the handlers of all APIs, which may block. */
+    void open(Node node, KafkaOptions options, KafkaAddress advertised);
+
+    /**
+     * Returns a verticle that listens on the port. Deploy one for each event loop.
+     *
+     * @param tls how the port is secured, or null for plain TCP
+     */
+    Deployable newVerticle(int port, @Nullable ServerSSLOptions tls);
+
+    /** Uses other certificates for new connections. */
+    Future<Void> secure(ServerSSLOptions changed);
+
+    /** Releases what {@link #open} has created, which may block. */
+    void close();
+
+    /**
+     * Produces to an empty topic that a node on this machine leads, and fetches from it, so that
+     * the JVM compiles that code. It blocks, and needs none of the calls above.
+     *
+     * @param goesOn is given the number of batches so far
+     */
+    default void exercise(int port, String token, String topic, IntPredicate goesOn)
+            throws IOException {}
+
+    /**
+     * Loads the listener, which blocks.
+     *
+     * @throws IllegalStateException if it is not on the class path; the message says what to add
+     */
+    static KafkaFrontEnd load() {
+        // The build relocates the listener to the first name. The second is for running from the
+        // sources, and works only with the exact version of Kafka that it was compiled against.
+        Throwable missing = null;
+        for (String name : List.of("io.walrus.kafka", "io.walrus.node.adapter.kafka")) {
+            try {
+                return Class.forName(name + ".KafkaListener")
+                        .asSubclass(KafkaFrontEnd.class)
+                        .getConstructor()
+                        .newInstance();
+            } catch (ReflectiveOperationException | LinkageError absent) {
+                missing = absent;
+            }
+        }
+        throw new IllegalStateException(
+                "the Kafka port requires the Kafka listener, which is not on the class path; add"
+                        + " the dependency io.walrus:walrus-node with the classifier 'kafka', or set"
+                        + " kafkaPort to -1",
+                missing);
+    }
+}

@@ -1,0 +1,479 @@
+package io.walrus.node.adapter.tcp;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.client.KeyedEntry;
+import io.walrus.node.adapter.verb.ClientRequests;
+import io.walrus.node.operation.append.AppendResult;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.format.Payloads;
+import io.walrus.node.storage.format.ProducerEpoch;
+import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.producer.InTransaction;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Partitioner;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Request;
+import io.walrus.protocol.TopicName;
+import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.TransactionCommand;
+import io.walrus.protocol.TransactionalProducer;
+import io.walrus.protocol.Verb;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Joins the single entries that one socket read brought for the same topic into one append, and
+ * gives each request its reply. For a topic with several partitions, it routes each PUT by its key
+ * and refuses the other appends. Single records are joined with each other, but never across
+ * another append to their partition.
+ *
+ * <p>Used on the session's event loop; results come on any thread and go back through {@code
+ * onLoop}.
+ */
+final class AppendBatcher {
+
+    /** An append is never larger than this, so that it always fits one write of the log. */
+    private static final int ENTRIES_MAX = 1_000;
+
+    /**
+     * Where entries are to be stored.
+     *
+     * @param segment the only segment that may store them; 0: whichever is open
+     * @param producer the id of the producer that numbers them; -1: they have no numbers
+     * @param topicId the only incarnation of the topic that may store them; 0: any
+     * @param isRecords the entries are encoded records
+     */
+    private record Destination(
+            String topic, int segment, long producer, long topicId, boolean isRecords) {
+        static Destination of(String topic, int segment) {
+            return new Destination(topic, segment, ProducerSequence.NONE.producer(), 0, false);
+        }
+
+        Destination in(String storedName) {
+            return new Destination(storedName, segment, producer, topicId, isRecords);
+        }
+    }
+
+    private final DataPlane plane;
+    private final boolean isPeer;
+    private final RequestDispatcher.Settle settle;
+    private final Consumer<Runnable> onLoop;
+    private final boolean ownsBuffers;
+    private final Map<Destination, Batch> open = new LinkedHashMap<>();
+
+    /** The open batch of records for each partition. Either this or {@link #open} is empty. */
+    private final Map<String, Batch> openRecords = new LinkedHashMap<>();
+
+    private List<Request> requests = List.of();
+
+    /** The open batch that got the last entry, which is usually the right one for the next. */
+    private @Nullable Batch last;
+
+    /**
+     * @param ownsBuffers whether the payloads are slices of a socket read. They are then stored
+     *     from there, and the parsed bytes in front of each are overwritten
+     */
+    AppendBatcher(
+            DataPlane plane,
+            boolean isPeer,
+            boolean ownsBuffers,
+            RequestDispatcher.Settle settle,
+            Consumer<Runnable> onLoop) {
+        this.plane = plane;
+        this.isPeer = isPeer;
+        this.ownsBuffers = ownsBuffers;
+        this.settle = settle;
+        this.onLoop = onLoop;
+    }
+
+    void start(List<Request> requests) {
+        this.requests = requests;
+        for (int i = 0; i < requests.size(); i++) {
+            Request request = requests.get(i);
+            if (request instanceof Command.Put put) {
+                add(batchFor(put.topic(), 0), put.payload(), i);
+            } else if (request instanceof Command.Append append) {
+                add(batchFor(append.topic(), 0), append.payload(), i);
+            } else if (request instanceof Command.AppendTo append) {
+                add(batchFor(append.topic(), append.segment()), append.payload(), i);
+            } else if (request instanceof Command.AppendBatch batch) {
+                sendAtomic(Destination.of(batch.topic(), 0), Verb.APPENDB, -1, batch.entries(), i);
+            } else if (request instanceof Command.BatchTo batch) {
+                sendAtomic(
+                        Destination.of(batch.topic(), batch.segment()),
+                        Verb.BATCHTO,
+                        -1,
+                        batch.entries(),
+                        i);
+            } else if (request instanceof Command.AppendNumbered numbered) {
+                addNumbered(numbered, 0, i);
+            } else if (request instanceof PinnedCommand pinned
+                    && pinned.request() instanceof Command.AppendNumbered numbered) {
+                addNumbered(numbered, pinned.topicId(), i);
+            } else if (request instanceof Command command
+                    && command.unpinned() instanceof RecordCommand.Append records) {
+                addRecords(
+                        records,
+                        command instanceof PinnedCommand pinned ? pinned.topicId() : 0,
+                        originOf(command),
+                        i);
+            } else if (request instanceof Command command
+                    && command.unpinned() instanceof TransactionCommand.AppendRecords records) {
+                sendInTransaction(
+                        records,
+                        command instanceof PinnedCommand pinned ? pinned.topicId() : 0,
+                        originOf(command),
+                        i);
+            } else {
+                settle.settle(
+                        i,
+                        new Reply.Err(
+                                ErrorCode.UNSUPPORTED, "this server does not support " + request));
+            }
+        }
+        sendAll();
+    }
+
+    /** Single entries whose numbers follow each other travel together. */
+    private void addNumbered(Command.AppendNumbered numbered, long topicId, int index) {
+        var to =
+                new Destination(
+                        numbered.topic(), numbered.segment(), numbered.producer(), topicId, false);
+        if (numbered.entries().size() > 1) {
+            sendAtomic(to, Verb.APPENDP, numbered.sequence(), numbered.entries(), index);
+            return;
+        }
+        sendRecords();
+        Batch batch = open.get(to);
+        if (batch != null && !batch.isFollowedBy(numbered.sequence())) {
+            send(batch);
+            batch = null;
+        }
+        if (batch == null) {
+            batch = new Batch(to, numbered.sequence());
+            open.put(to, batch);
+        }
+        add(batch, numbered.entries().get(0), index);
+    }
+
+    /** The open batch for entries without numbers. */
+    private Batch batchFor(String topic, int segment) {
+        if (last == null || last.to.segment() != segment || !last.to.topic().equals(topic)) {
+            sendRecords();
+            last = open.computeIfAbsent(Destination.of(topic, segment), to -> new Batch(to, -1));
+        }
+        return last;
+    }
+
+    private void add(Batch batch, Buffer payload, int index) {
+        batch.add(stored(payload, batch.sequence >= 0, true), index);
+        if (batch.payloads.size() == ENTRIES_MAX) {
+            send(batch);
+        }
+    }
+
+    /**
+     * A space or a length precedes every payload, which is enough for the header of an entry
+     * without a number. The longer header fits only where the words of the request precede the
+     * payload.
+     */
+    private ByteBuffer stored(Buffer payload, boolean isNumbered, boolean isFirst) {
+        return !ownsBuffers || (isNumbered && !isFirst)
+                ? Payloads.copyOf(payload)
+                : Payloads.inPlace(payload, isNumbered ? Payloads.ROOM_BYTES : 1);
+    }
+
+    private List<ByteBuffer> stored(List<Buffer> payloads, boolean isNumbered) {
+        var all = new ArrayList<ByteBuffer>(payloads.size());
+        for (Buffer payload : payloads) {
+            all.add(stored(payload, isNumbered, all.isEmpty()));
+        }
+        return all;
+    }
+
+    private void send(Batch batch) {
+        if (batch.to.isRecords()) {
+            openRecords.remove(ClientRequests.storedName(batch.to.topic()));
+        } else {
+            open.remove(batch.to);
+        }
+        last = null;
+        batch.send();
+    }
+
+    private void sendAll() {
+        sendPlain();
+        sendRecords();
+    }
+
+    private void sendPlain() {
+        sendAndClear(open);
+        last = null;
+    }
+
+    private void sendRecords() {
+        sendAndClear(openRecords);
+    }
+
+    private static void sendAndClear(Map<?, Batch> batches) {
+        if (!batches.isEmpty()) {
+            batches.values().forEach(Batch::send);
+            batches.clear();
+        }
+    }
+
+    /** Sends the entries of one request, which stay together, behind those that came before it. */
+    private void sendAtomic(
+            Destination to, Verb verb, long sequence, List<Buffer> payloads, int index) {
+        sendAll();
+        sendWhole(
+                to.topic(),
+                verb,
+                request(to, sequence, stored(payloads, sequence >= 0), true),
+                index);
+    }
+
+    /** An append names no group, so nodes use that field, which 0.2.0 ignores, for the origin. */
+    private ProducerSequence.Origin originOf(Command append) {
+        return isPeer && append instanceof PinnedCommand pinned
+                ? ProducerSequence.Origin.of(pinned.groupId())
+                : ProducerSequence.Origin.NATIVE;
+    }
+
+    /** A Kafka batch is never joined, because its origin applies to that batch only. */
+    private void addRecords(
+            RecordCommand.Append append, long topicId, ProducerSequence.Origin origin, int index) {
+        var first =
+                append.producer() == 0
+                        ? ProducerSequence.NONE
+                        : new ProducerSequence(append.producer(), append.sequence(), origin);
+        var to = new Destination(append.topic(), append.segment(), first.producer(), topicId, true);
+        if (append.entries().size() > 1 || first.isKafka()) {
+            sendAll();
+            List<ByteBuffer> records = stored(append.entries(), !first.isNone());
+            sendWhole(
+                    to.topic(),
+                    Verb.APPENDR,
+                    request(to, first.sequence(), records, true).from(first.origin()),
+                    index);
+            return;
+        }
+        sendPlain();
+        String partition = ClientRequests.storedName(to.topic());
+        Batch batch = openRecords.get(partition);
+        if (batch != null && !(batch.to.equals(to) && batch.isFollowedBy(first.sequence()))) {
+            send(batch);
+            batch = null;
+        }
+        if (batch == null) {
+            batch = new Batch(to, first.sequence());
+            openRecords.put(partition, batch);
+        }
+        add(batch, append.entries().get(0), index);
+    }
+
+    /** All transactional producers number their records as Kafka's do. */
+    private void sendInTransaction(
+            TransactionCommand.AppendRecords append,
+            long topicId,
+            ProducerSequence.Origin origin,
+            int index) {
+        sendAll();
+        TransactionalProducer producer = append.producer();
+        ProducerSequence first =
+                new ProducerEpoch(producer.producerId(), (short) producer.epoch())
+                        .at(append.sequence());
+        var request =
+                new AppendRequest(
+                        stored(append.entries(), false),
+                        true,
+                        isPeer,
+                        append.segment(),
+                        isPeer ? first.from(origin) : first,
+                        topicId,
+                        true);
+        sendWhole(
+                append.topic(),
+                Verb.TXAPPEND,
+                request.in(new InTransaction.Sent(producer, append.joins())),
+                index);
+    }
+
+    private void sendWhole(String topic, Verb verb, AppendRequest request, int index) {
+        Consumer<Reply> answer = reply -> onLoop.accept(() -> settle.settle(index, reply));
+        resolve(
+                topic,
+                answer,
+                partitions -> {
+                    if (partitions > 1) {
+                        answer.accept(Partition.refusal(verb, topic, partitions));
+                    } else {
+                        plane.append(
+                                ClientRequests.storedName(topic),
+                                request,
+                                (count, result) -> answer.accept(replyOf(result, 0, true)));
+                    }
+                });
+    }
+
+    /** Reports how many partitions a name stands for, in the order of the calls for that name. */
+    private void resolve(String topic, Consumer<Reply> refused, IntConsumer partitions) {
+        if (isPeer || TopicName.hasPartition(topic)) {
+            partitions.accept(1);
+        } else {
+            plane.partitionCount(topic)
+                    .onComplete(
+                            partitions::accept, failure -> refused.accept(Refusals.of(failure)));
+        }
+    }
+
+    /** The key of the envelope that earlier clients write, or null if the payload is not one. */
+    private static @Nullable Buffer keyOf(ByteBuffer payload) {
+        if (!payload.hasRemaining() || payload.get(payload.position()) != '{') {
+            return null;
+        }
+        Buffer copy =
+                Buffer.buffer(payload.remaining())
+                        .appendBytes(
+                                payload.array(),
+                                payload.arrayOffset() + payload.position(),
+                                payload.remaining());
+        return KeyedEntry.keyOf(TopicRecord.of(copy));
+    }
+
+    /** A client that names a segment for plain entries without numbers must ask the leader. */
+    private AppendRequest request(
+            Destination to, long sequence, List<ByteBuffer> payloads, boolean isAtomic) {
+        var first = new ProducerSequence(to.producer(), sequence);
+        boolean isForwarded = isPeer || (!to.isRecords() && first.isNone() && to.segment() > 0);
+        return new AppendRequest(
+                payloads, isAtomic, isForwarded, to.segment(), first, to.topicId(), to.isRecords());
+    }
+
+    private static Reply replyOf(AppendResult result, int ahead, boolean asksPlace) {
+        if (result instanceof AppendResult.Failed failed) {
+            return new Reply.Err(failed.code(), failed.message());
+        }
+        if (!asksPlace) {
+            return Reply.ok();
+        }
+        var stored = (AppendResult.Stored) result;
+        return new Reply.Place(stored.segment().number(), stored.firstOffset() + ahead);
+    }
+
+    /** Entries for one destination, and the requests that they came with. */
+    private final class Batch {
+        private final Destination to;
+
+        /** The first one's number, if they are numbered. */
+        private final long sequence;
+
+        private final List<ByteBuffer> payloads = new ArrayList<>(1);
+
+        /** The index of each payload's request. */
+        private int[] indexes = new int[1];
+
+        /** How many have their result; used by the listener, which gets one call at a time. */
+        private int settled;
+
+        Batch(Destination to, long sequence) {
+            this.to = to;
+            this.sequence = sequence;
+        }
+
+        boolean isFollowedBy(long next) {
+            return sequence < 0 || sequence + payloads.size() == next;
+        }
+
+        void add(ByteBuffer payload, int index) {
+            if (payloads.size() == indexes.length) {
+                indexes = Arrays.copyOf(indexes, 4 * indexes.length);
+            }
+            indexes[payloads.size()] = index;
+            payloads.add(payload);
+        }
+
+        void send() {
+            resolve(
+                    to.topic(),
+                    refusal ->
+                            onLoop.accept(
+                                    () ->
+                                            Arrays.stream(indexes, 0, payloads.size())
+                                                    .forEach(
+                                                            index ->
+                                                                    settle.settle(index, refusal))),
+                    partitions -> {
+                        if (partitions > 1) {
+                            spread(partitions);
+                        } else {
+                            sendToPartition();
+                        }
+                    });
+        }
+
+        /** Entries without a key stay together, and the next batch goes to the next partition. */
+        private void spread(int partitions) {
+            int withoutKey = -1;
+            var batches = new TreeMap<Integer, Batch>();
+            for (int i = 0; i < payloads.size(); i++) {
+                int index = indexes[i];
+                Verb verb = ((Command) requests.get(index)).verb();
+                if (verb != Verb.PUT) {
+                    Reply refusal = Partition.refusal(verb, to.topic(), partitions);
+                    onLoop.accept(() -> settle.settle(index, refusal));
+                    continue;
+                }
+                Buffer key = keyOf(payloads.get(i));
+                if (key == null && withoutKey < 0) {
+                    withoutKey = plane.nextPartition(to.topic(), partitions);
+                }
+                batches.computeIfAbsent(
+                                key == null ? withoutKey : Partitioner.ofKey(key, partitions),
+                                partition ->
+                                        new Batch(
+                                                to.in(
+                                                        new Partition(to.topic(), partition)
+                                                                .storedName()),
+                                                -1))
+                        .add(payloads.get(i), index);
+            }
+            batches.values().forEach(Batch::sendToPartition);
+        }
+
+        private void sendToPartition() {
+            plane.append(
+                    ClientRequests.storedName(to.topic()),
+                    request(to, sequence, payloads, false),
+                    (count, result) -> {
+                        // A result that comes on the event loop may overtake one that is posted to
+                        // it.
+                        int from = settled;
+                        settled += count;
+                        onLoop.accept(() -> settleFrom(from, count, result));
+                    });
+        }
+
+        private void settleFrom(int from, int count, AppendResult result) {
+            for (int i = 0; i < count; i++) {
+                int index = indexes[from + i];
+                settle.settle(
+                        index, replyOf(result, i, !(requests.get(index) instanceof Command.Put)));
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.walrus.node.adapter.tcp;
+
+import io.walrus.node.adapter.verb.NativeVerbs;
+import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.AccessRules;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.GroupCommand.GiveBack;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Receipt;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Request;
+import io.walrus.protocol.Verb;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Checks the rights of a batch's reads again if the tokens have changed since it started.
+ *
+ * <p>A read that has lost its right counts as abandoned, like one whose connection is closed, so it
+ * stops waiting and takes no entry. Its reply is replaced just before it is written. Any thread may
+ * call.
+ */
+final class DeliveryRights {
+
+    private final AccessGate gate;
+    private final Supplier<AccessRules> rules;
+    private final AccessRules rulesAtStart;
+    private final NativeVerbs verbs;
+
+    DeliveryRights(AccessGate gate, Supplier<AccessRules> rules, NativeVerbs verbs) {
+        this.gate = gate;
+        this.rules = rules;
+        this.rulesAtStart = rules.get();
+        this.verbs = verbs;
+    }
+
+    boolean allows(Command command) {
+        return refusal(command).isEmpty();
+    }
+
+    /** Returns the reply, or the refusal that takes its place. */
+    Reply checked(Request request, Reply reply) {
+        if (!(request instanceof Command command)) {
+            return reply;
+        }
+        Optional<Reply> refusal = refusal(command);
+        if (refusal.isEmpty() || reply instanceof Reply.Err) {
+            return reply;
+        }
+        if (command.unpinned() instanceof GroupCommand take
+                && isTake(command.verb())
+                && reply instanceof Reply.Entries taken) {
+            giveBack(command, take, taken);
+            return refusal.get();
+        }
+        // The shared cursor cannot move back, so refusing what a GET has taken would lose it.
+        boolean hasConsumed =
+                command.verb().effect() != Verb.Effect.NONE && !(reply instanceof Reply.Empty);
+        return hasConsumed ? reply : refusal.get();
+    }
+
+    // Each reload creates new rules, and comparing their contents would slow every read.
+    @SuppressWarnings("ReferenceEquality")
+    private Optional<Reply> refusal(Command command) {
+        return rules.get() == rulesAtStart || !isRead(command.verb())
+                ? Optional.empty()
+                : gate.refusal(command.unpinned());
+    }
+
+    /** If this fails, the entries are redelivered when their hold expires. */
+    private void giveBack(Command sent, GroupCommand take, Reply.Entries taken) {
+        List<Receipt> receipts =
+                taken.entries().stream()
+                        .map(entry -> Receipt.of(entry).because(GiveBack.UNHANDLED))
+                        .toList();
+        var giveBack = new GiveBack(Partition.of(take.topic()).name(), take.group(), 0, receipts);
+        Command request =
+                sent instanceof PinnedCommand pinned
+                        ? new PinnedCommand(pinned.topicId(), pinned.groupId(), giveBack)
+                        : giveBack;
+        verbs.answer(request, false, () -> true, reply -> {});
+    }
+
+    /** A change that has started is completed, and its sender has to learn the outcome. */
+    private static boolean isRead(Verb verb) {
+        return verb.effect() == Verb.Effect.NONE
+                || verb.group() == Verb.Group.SHARED_CURSOR
+                || isTake(verb);
+    }
+
+    private static boolean isTake(Verb verb) {
+        return verb == Verb.TAKE || verb == Verb.TAKER;
+    }
+}

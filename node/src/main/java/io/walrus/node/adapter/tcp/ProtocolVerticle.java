@@ -1,0 +1,198 @@
+package io.walrus.node.adapter.tcp;
+
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.net.NetServer;
+import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.node.adapter.verb.NativeVerbs;
+import io.walrus.node.assembly.membership.MembershipChanges;
+import io.walrus.node.observe.page.ClusterQuery;
+import io.walrus.node.observe.report.NodeReports;
+import io.walrus.node.observe.status.ConnectionCounts;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.OutOfMemory;
+import io.walrus.protocol.ErrorCode;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Listens for clients; deploy one instance per event loop, all on one shared port.
+ *
+ * <p>Errors: the deployment fails if the address cannot be listened on.
+ */
+public final class ProtocolVerticle extends VerticleBase {
+
+    private static final System.Logger LOG = System.getLogger(ProtocolVerticle.class.getName());
+    private static final long CHECKS_PER_LIMIT = 4;
+    private static final long CHECKS_PER_IDLE_LIMIT = 16;
+    private static final long NO_TIMER = -1;
+
+    private final ProtocolOptions options;
+    private final int port;
+    private final Services services;
+    private final ServerSSLOptions tls;
+    private final ConnectionCounts counts;
+    private final LongSupplier clockNanos;
+    private final Set<ClientSession> sessions = new HashSet<>();
+    private NetServer server;
+
+    /** The timer of the next check, or {@link #NO_TIMER}. */
+    private long timerId = NO_TIMER;
+
+    /** Whether that check is due within {@link #checkMillis}. */
+    private boolean isCheckSoon;
+
+    /**
+     * @param port the port to share
+     * @param services where requests are sent
+     * @param tls how the port is secured; null: plain TCP
+     * @param counts counts the connections of all instances of a node
+     */
+    public ProtocolVerticle(
+            ProtocolOptions options,
+            int port,
+            Services services,
+            ServerSSLOptions tls,
+            ConnectionCounts counts,
+            LongSupplier clockNanos) {
+        this.options = options;
+        this.port = port;
+        this.services = services;
+        this.tls = tls;
+        this.counts = counts;
+        this.clockNanos = clockNanos;
+    }
+
+    @Override
+    public Future<?> start() {
+
+        server = vertx.createNetServer(options.serverOptions(port, tls));
+        return server.connectHandler(this::serve).listen();
+    }
+
+    /** Known once it is deployed. */
+    public Context eventLoop() {
+        return context;
+    }
+
+    /** Takes other certificates for connections from now on; any thread. */
+    public Future<Void> secure(ServerSSLOptions changed) {
+        return server.updateSSLOptions(changed).mapEmpty();
+    }
+
+    private long checkMillis() {
+        return Math.max(
+                1,
+                Math.min(ClientSession.STALL_MILLIS, options.shortestLimitMillis())
+                        / CHECKS_PER_LIMIT);
+    }
+
+    private void checkSoon() {
+        if (!isCheckSoon) {
+            isCheckSoon = true;
+            checkAfter(checkMillis());
+        }
+    }
+
+    private void checkAfter(long millis) {
+        if (timerId != NO_TIMER) {
+            vertx.cancelTimer(timerId);
+        }
+        timerId = vertx.setTimer(millis, due -> checkTimes());
+    }
+
+    /** Runs often while a connection is active, and otherwise only for the idle timeout. */
+    private void checkTimes() {
+        timerId = NO_TIMER;
+        isCheckSoon = false;
+        long now = clockNanos.getAsLong();
+        int evicted = 0;
+        for (ClientSession session : sessions) {
+            if (session.isLate(now)) {
+                counts.late();
+            } else if (session.evictIfStalled(now)) {
+                counts.late();
+                evicted++;
+            }
+            if (!session.rest()) {
+                checkSoon();
+            }
+        }
+        if (!isCheckSoon && options.idleMillis() > 0 && !sessions.isEmpty()) {
+            checkAfter(Math.max(checkMillis(), options.idleMillis() / CHECKS_PER_IDLE_LIMIT));
+        }
+        if (evicted > 0) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "closed {0} stalled client connection(s), because other clients were waiting for their memory; if those clients are merely slow, raise the heap or memoryBytesMax",
+                    evicted);
+        }
+    }
+
+    /** What requests are brought to. */
+    public record Services(
+            DataPlane plane,
+            NativeVerbs verbs,
+            NodeReports reports,
+            ClusterQuery.Factory queries,
+            MembershipChanges membership,
+            Supplier<AccessRules> access,
+            Predicate<String> peerTokens,
+            NodeMemory memory) {
+        boolean isPeerToken(String token) {
+            return peerTokens.test(token);
+        }
+    }
+
+    private void serve(NetSocket socket) {
+        Context context = vertx.getOrCreateContext();
+        counts.opened();
+        var session =
+                new ClientSession(
+                        socket,
+                        context,
+                        new RequestDispatcher(
+                                context, services, new AccessGate(services.access()), true),
+                        options,
+                        services.memory(),
+                        counts,
+                        this::checkSoon,
+                        clockNanos.getAsLong());
+        sessions.add(session);
+        checkSoon();
+        socket.handler(read -> session.onRead(read, clockNanos.getAsLong()));
+        socket.drainHandler(drained -> session.onDrain());
+        socket.exceptionHandler(
+                failure -> {
+                    OutOfMemory.check(failure);
+                    socket.close();
+                });
+        socket.closeHandler(
+                closed -> {
+                    counts.closed();
+                    sessions.remove(session);
+                    session.onClosed();
+                });
+        if (counts.open() > options.connectionsMax()) {
+            counts.refused();
+            session.refuseAndClose(
+                    ErrorCode.BUSY,
+                    "this node has reached its limit of "
+                            + options.connectionsMax()
+                            + " connections");
+        }
+    }
+
+    @Override
+    public Future<?> stop() {
+        return server.close();
+    }
+}

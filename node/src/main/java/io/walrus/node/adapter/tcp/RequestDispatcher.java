@@ -1,0 +1,360 @@
+package io.walrus.node.adapter.tcp;
+
+import io.vertx.core.Context;
+import io.walrus.metadata.TopicKind;
+import io.walrus.node.adapter.verb.ClientRequests;
+import io.walrus.node.adapter.verb.NativeVerbs;
+import io.walrus.node.adapter.verb.ReplyMemory;
+import io.walrus.node.observe.report.NodeReports;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.MemoryOwner;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Reservation;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Refusal;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Request;
+import io.walrus.protocol.Verb;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Passes the requests of a batch to the data plane and brings the replies back to the session's
+ * event loop.
+ *
+ * <p>Used on the event loop; replies may come on any thread.
+ */
+final class RequestDispatcher {
+
+    /** Takes the reply to the request at an index of its batch, on the session's event loop. */
+    @FunctionalInterface
+    interface Settle {
+        void settle(int index, Reply reply);
+    }
+
+    private final Context context;
+    private final ProtocolVerticle.Services services;
+    private final DataPlane plane;
+    private final NativeVerbs verbs;
+    private final NodeReports reports;
+    private final MemoryOwner memory = new MemoryOwner();
+    private final Reservation replies;
+    private final boolean ownsBuffers;
+    private Runnable whenPeer = () -> {};
+
+    /** The connection introduced itself as another node's; touched on the event loop only. */
+    private boolean isPeer;
+
+    private AccessGate gate;
+
+    /**
+     * The event loop's thread while it starts a batch; null otherwise. Each thread compares it with
+     * itself only, so a stale value does no harm.
+     */
+    private Thread starting;
+
+    /** The connection is closed. Read by the threads that work on its requests. */
+    private volatile boolean isLeft;
+
+    /**
+     * @param ownsBuffers whether payloads are slices of socket reads, which it may overwrite
+     */
+    RequestDispatcher(
+            Context context,
+            ProtocolVerticle.Services services,
+            AccessGate gate,
+            boolean ownsBuffers) {
+        this.ownsBuffers = ownsBuffers;
+        this.replies = memory.newReservation(services.memory().budget(NodeMemory.Use.REPLIES));
+        this.context = context;
+        this.services = services;
+        this.gate = gate;
+        this.plane = services.plane();
+        this.verbs = services.verbs();
+        this.reports = services.reports();
+    }
+
+    /**
+     * Calls back, on the event loop, when the connection has introduced itself as another node's.
+     */
+    void whenPeer(Runnable callback) {
+        whenPeer = callback;
+    }
+
+    /** Whether the connection has a valid token, or needs none. */
+    boolean isIntroduced() {
+        return gate.isIntroduced();
+    }
+
+    /** The size of the largest record that HELLO offers to import or restore. */
+    int recordBytesMax() {
+        return reports.server().recordBytesMax();
+    }
+
+    /** Owns the memory of the connection. The session closes it when the connection ends. */
+    MemoryOwner memory() {
+        return memory;
+    }
+
+    /** Each reply is added here when it is produced; the session removes it when it is sent. */
+    Reservation replies() {
+        return replies;
+    }
+
+    /** The connection is closed: requests in flight take no entries for it any more. */
+    void leave() {
+        isLeft = true;
+    }
+
+    /**
+     * Starts the requests of a batch; those that the connection has no right to are refused here.
+     *
+     * @param settle told the replies; those that are there at once before this returns
+     * @param afterwards run after each later reply
+     */
+    void start(RequestBatch batch, Settle settle, Runnable afterwards) {
+        starting = Thread.currentThread();
+        try {
+            if (!isPeer && batch.group != Verb.Group.APPEND) {
+                batch.checkWith(new DeliveryRights(gate, services.access(), verbs));
+            }
+            if (isAllowed(batch)) {
+                begin(batch, batch.requests, settle, afterwards);
+            } else {
+                startAllowed(batch, settle, afterwards);
+            }
+        } catch (RuntimeException | Error thrown) {
+            // The batch will never be settled.
+            batch.release();
+            throw thrown;
+        } finally {
+            starting = null;
+        }
+    }
+
+    private boolean isAllowed(RequestBatch batch) {
+        String allowedTopic = null;
+        for (int i = 0; i < batch.size(); i++) {
+            Request request = batch.requests.get(i);
+            if (request instanceof Command.Put put) {
+                if (put.topic().equals(allowedTopic)) {
+                    continue;
+                }
+                allowedTopic = put.topic();
+            }
+            if (refusal(request).isPresent()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void startAllowed(RequestBatch batch, Settle settle, Runnable afterwards) {
+        var allowed = new ArrayList<Request>(batch.size());
+        var indexes = new ArrayList<Integer>();
+        for (int i = 0; i < batch.size(); i++) {
+            Optional<Reply> refusal = refusal(batch.requests.get(i));
+            if (refusal.isPresent()) {
+                settle.settle(i, refusal.get());
+            } else {
+                allowed.add(batch.requests.get(i));
+                indexes.add(i);
+            }
+        }
+        begin(batch, allowed, (at, reply) -> settle.settle(indexes.get(at), reply), afterwards);
+    }
+
+    private Optional<Reply> refusal(Request request) {
+        if (!(request instanceof Command command)) {
+            return Optional.empty();
+        }
+        if (!isPeer && command instanceof Command.OnTopic on && isReserved(on)) {
+            return Optional.of(
+                    new Reply.Err(ErrorCode.BAD_TOPIC, TopicKind.of(on.topic()).whyReserved()));
+        }
+        return command.verb().access() == Verb.Access.NODES && !isPeer
+                ? Optional.of(
+                        new Reply.Err(
+                                ErrorCode.FORBIDDEN,
+                                "only nodes of the cluster may send " + command.verb()))
+                : gate.refusal(command.unpinned());
+    }
+
+    /** Reading does no harm, and helps to find out what happened. PAUSE stores nothing. */
+    private boolean isReserved(Command.OnTopic command) {
+        TopicKind kind = TopicKind.of(command.topic());
+        // This state is an exception, because anonymous transactional ids are secrets.
+        if (kind == TopicKind.TRANSACTIONS
+                && command.verb().access() == Verb.Access.READ
+                && !gate.mayAdministerAll()) {
+            return true;
+        }
+        return kind.isInternal()
+                && command.verb().effect() != Verb.Effect.NONE
+                && command.verb() != Verb.PAUSE
+                && command.verb() != Verb.PAUSEX
+                && !(command.verb() == Verb.DELETE && kind.mayBeDeletedByClients());
+    }
+
+    private void begin(
+            RequestBatch batch, List<Request> requests, Settle settle, Runnable afterwards) {
+        if (batch.group == Verb.Group.APPEND) {
+            new AppendBatcher(plane, isPeer, ownsBuffers, settle, work -> hop(work, afterwards))
+                    .start(requests);
+            return;
+        }
+        Predicate<Command> isWanted = command -> !isLeft && batch.allows(command);
+        if (batch.group == Verb.Group.SHARED_CURSOR && !isPeer) {
+            verbs.answerInOrder(
+                    onTopics(requests),
+                    isWanted,
+                    (reply, index) -> deliver(index, reply, settle, afterwards));
+            return;
+        }
+        for (int i = 0; i < requests.size(); i++) {
+            int index = i;
+            ask(requests.get(i), isWanted, reply -> deliver(index, reply, settle, afterwards));
+        }
+    }
+
+    private static List<Command.OnTopic> onTopics(List<Request> requests) {
+        var commands = new ArrayList<Command.OnTopic>(requests.size());
+        requests.forEach(request -> commands.add((Command.OnTopic) request));
+        return commands;
+    }
+
+    private void deliver(int index, Reply reply, Settle settle, Runnable afterwards) {
+        long bytes = ReplyMemory.bytesOf(reply);
+        if (bytes > 0) {
+            replies.add(bytes);
+        }
+        hop(() -> settle.settle(index, reply), afterwards);
+    }
+
+    private void hop(Runnable settle, Runnable afterwards) {
+        if (starting == Thread.currentThread()) {
+            settle.run();
+            return;
+        }
+        context.runOnContext(
+                ignored -> {
+                    settle.run();
+                    afterwards.run();
+                });
+    }
+
+    private void ask(Request request, Predicate<Command> isWanted, Consumer<Reply> answer) {
+        if (request instanceof Refusal refusal) {
+            answer.accept(refusal.toReply());
+            return;
+        }
+        var command = (Command) request;
+        switch (command.verb()) {
+            case STATE -> state(((Command.State) command).topic(), answer);
+            case METRICS -> report(reports::metrics, answer);
+            case HEALTH ->
+                    reports.health(isPeer, gate.visible())
+                            .whenComplete(
+                                    (json, failure) ->
+                                            answer.accept(
+                                                    failure == null
+                                                            ? new Reply.Json(json)
+                                                            : cannotReport(failure)));
+            case TOPICS -> {
+                Predicate<String> visible = gate.visible();
+                report(() -> reports.topics(visible), answer);
+            }
+            case TXLIST, TXSHOW ->
+                    TransactionListing.answer(command, services.queries(), gate, context)
+                            .onComplete(
+                                    answer::accept,
+                                    failure -> answer.accept(cannotReport(failure)));
+            case HELLO -> answer.accept(hello());
+            case DRAIN ->
+                    services.membership().drain().onComplete(done -> answer.accept(done.result()));
+            case UNDRAIN ->
+                    services.membership()
+                            .undrain()
+                            .onComplete(done -> answer.accept(done.result()));
+            case LEAVE ->
+                    services.membership()
+                            .leave(((Command.Leave) command).force())
+                            .onComplete(done -> answer.accept(done.result()));
+            case REMOVE -> {
+                Command.Remove remove = (Command.Remove) command;
+                services.membership()
+                        .remove(remove.node(), remove.force())
+                        .onComplete(done -> answer.accept(done.result()));
+            }
+            case UPGRADE ->
+                    services.membership()
+                            .upgrade(((Command.Upgrade) command).level())
+                            .onSuccess(answer::accept);
+
+            case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
+
+            case AUTH -> answer.accept(introduce(((Command.Auth) command).token()));
+            default -> verbs.answer(command, isPeer, () -> isWanted.test(command), answer);
+        }
+    }
+
+    private Reply hello() {
+        return new Reply.Json(reports.hello(services.access().get().wantsToken(), isPeer));
+    }
+
+    private void report(Supplier<String> json, Consumer<Reply> answer) {
+        if (reports.takeLong()) {
+            context.<Reply>executeBlocking(() -> new Reply.Json(json.get()))
+                    .onComplete(answer::accept, failure -> answer.accept(cannotReport(failure)));
+        } else {
+            answer.accept(new Reply.Json(json.get()));
+        }
+    }
+
+    private static Reply cannotReport(Throwable failure) {
+        OutOfMemory.check(failure);
+        return new Reply.Err(ErrorCode.INTERNAL, "cannot build the report: " + failure);
+    }
+
+    private void route(Command command, Consumer<Reply> answer) {
+        verbs.answer(command, isPeer, () -> !isLeft, answer);
+    }
+
+    private void state(String topic, Consumer<Reply> answer) {
+        plane.partitionCount(ClientRequests.storedName(topic))
+                .map(
+                        known ->
+                                reports.state(topic)
+                                        .<Reply>map(Reply.Json::new)
+                                        .orElseGet(() -> Reply.Err.unknownTopic(topic)))
+                .otherwise(Refusals::of)
+                .onSuccess(answer::accept);
+    }
+
+    private Reply introduce(String token) {
+        if (services.isPeerToken(token)) {
+            isPeer = true;
+            gate = new AccessGate(AccessRules::open);
+            replies.chargeTo(services.memory().budget(NodeMemory.Use.PEERS));
+            whenPeer.run();
+            return Reply.ok();
+        }
+        if (gate.introduce(token)) {
+            return Reply.ok();
+        }
+        return new Reply.Err(
+                ErrorCode.UNAUTHORIZED,
+                services.access().get().wantsToken()
+                        ? "the token is not in this node's tokens file"
+                        : "the token is not recognized; this node does not require one");
+    }
+}

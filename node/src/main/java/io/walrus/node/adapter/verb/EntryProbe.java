@@ -1,0 +1,222 @@
+package io.walrus.node.adapter.verb;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.Loss;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.operation.cursor.SharedCursor;
+import io.walrus.node.operation.cursor.SharedCursors;
+import io.walrus.node.operation.read.FirstAppendTime;
+import io.walrus.node.operation.read.ReadErrors;
+import io.walrus.node.operation.read.TopicReads;
+import io.walrus.node.operation.wait.Watches;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.read.RecordSink;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Finds out whether a place in a partition has an entry, whichever node leads it.
+ *
+ * <p>Another node is asked with a WAIT of no duration, so that it blocks no other replies there. It
+ * is then {@linkplain Watches watched}, and not asked again before the watch ends or the time is
+ * up. Any thread may call; nothing blocks.
+ */
+public final class EntryProbe {
+
+    /**
+     * One check of a place.
+     *
+     * @param isForwarded whether another node asks, for which no third one is asked
+     * @param isLast whether the request's time is up, so that only the leader's reply counts
+     */
+    record Check(StoredTopic partition, Command.Wait place, boolean isForwarded, boolean isLast) {}
+
+    private final LeaseHolder self;
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final PeerLinks peers;
+    private final SharedCursors cursors;
+    private final Watches watches;
+    private final TopicReads reads;
+
+    public EntryProbe(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            PeerLinks peers,
+            SharedCursors cursors,
+            Watches watches,
+            TopicReads reads) {
+        this.reads = reads;
+        this.self = self;
+        this.metadata = metadata;
+        this.store = store;
+        this.peers = peers;
+        this.cursors = cursors;
+        this.watches = watches;
+    }
+
+    /** OK if there is an entry, EMPTY if there is none yet, NO_LEADER if that is unknown. */
+    CompletionStage<Reply> run(Check check) {
+        TopicMetadata topic = check.partition().knownIn(metadata.view()).orElse(null);
+        if (topic == null) {
+            return done(Reply.Err.unknownTopic(check.place().topic()));
+        }
+        return check.place().isAtSharedCursor()
+                ? atSharedCursor(check, topic)
+                : atPlace(check, topic);
+    }
+
+    /** Whether this node keeps the shared cursor of a partition. */
+    boolean hasCursorOf(StoredTopic partition) {
+        return partition
+                .knownIn(metadata.view())
+                .filter(topic -> topic.lastSegment().leaderNode() == self.nodeId())
+                .isPresent();
+    }
+
+    private CompletionStage<Reply> atSharedCursor(Check check, TopicMetadata topic) {
+        int leader = topic.lastSegment().leaderNode();
+        if (leader != self.nodeId()) {
+            return elsewhere(check, leader, 0, 0);
+        }
+        var found = new CompletableFuture<Reply>();
+        cursors.of(check.partition()).read(SharedCursor.Read.peek(new Peek(found)));
+        return found;
+    }
+
+    private CompletionStage<Reply> atPlace(Check check, TopicMetadata topic) {
+        Command.Wait wait = check.place();
+        if (topic.isRemoved(wait.segment())) {
+            return done(Reply.ok());
+        }
+        Optional<SegmentMetadata> known = topic.partFrom(wait.segment()).map(SegmentPart::segment);
+        if (known.isEmpty()) {
+            // A later segment has no entries for as long as the last one is open.
+            return atEndOf(check, topic, topic.lastSegment(), Long.MAX_VALUE)
+                    .thenApply(
+                            reply ->
+                                    reply instanceof Reply.Ok
+                                            ? unknown(
+                                                    "this node has not seen the topic's latest segment yet")
+                                            : reply);
+        }
+        SegmentMetadata segment = known.get();
+        if (segment.isLost(metadata.view()) && segment.loss() != Loss.SKIPPED) {
+            return done(ReadErrors.lost(new SegmentId(topic.name(), segment.number()), segment));
+        }
+        if (topic.transactions().isPresent()
+                && (segment.state() == SegmentState.SEALED
+                        ? !topic.isStable(segment.number())
+                        : segment.leaderNode() == self.nodeId())) {
+            // Another node must not be kept waiting for a third one that holds the segment.
+            return check.isForwarded() && segment.state() == SegmentState.SEALED
+                    ? done(unknown("segment %d has been sealed".formatted(segment.number())))
+                    : byReading(topic, new CursorPosition(wait.segment(), wait.offset()));
+        }
+        return segment.state() == SegmentState.SEALED
+                ? done(Reply.ok())
+                : atEndOf(
+                        check,
+                        topic,
+                        segment,
+                        segment.number() == wait.segment() ? wait.offset() : 0);
+    }
+
+    /** Markers and uncommitted records take offsets, so a count cannot show what is readable. */
+    private CompletionStage<Reply> byReading(TopicMetadata topic, CursorPosition place) {
+        return reads.read(topic, place, new FirstAppendTime(RecordSink.Isolation.COMMITTED))
+                .thenApply(
+                        result ->
+                                result.count() == 0 && result.next().segment() == place.segment()
+                                        ? Reply.empty()
+                                        : Reply.ok());
+    }
+
+    private CompletionStage<Reply> atEndOf(
+            Check check, TopicMetadata topic, SegmentMetadata segment, long offset) {
+        if (segment.leaderNode() != self.nodeId()) {
+            return elsewhere(check, segment.leaderNode(), segment.number(), offset);
+        }
+        StoredSegment held = StoredSegment.of(topic, segment.number());
+        if (offset < store.reads().readableCount(held)) {
+            return done(Reply.ok());
+        }
+        return done(
+                store.writers().isTopicEnd(held, segment.epoch())
+                        ? Reply.empty()
+                        : unknown(
+                                "node %d does not hold the lease of %s"
+                                        .formatted(self.nodeId(), held)));
+    }
+
+    private CompletionStage<Reply> elsewhere(Check check, int nodeId, int segment, long offset) {
+        String name = check.place().topic();
+        Optional<NodeMetadata> node = metadata.view().node(nodeId);
+        if (check.isForwarded() || node.isEmpty()) {
+            return done(unknown("node " + nodeId + " leads the topic"));
+        }
+        if (!check.isLast() && watches.isWatching(nodeId, name, segment, offset)) {
+            return done(Reply.empty());
+        }
+        var once = new Command.Wait(name, segment, offset, 0);
+        return peers.askBriefly(node.get(), new PinnedCommand(check.partition().id(), 0, once))
+                .map(
+                        reply -> {
+                            if (reply instanceof Reply.Empty && !check.isLast()) {
+                                watches.watch(nodeId, name, segment, offset);
+                            }
+                            return reply instanceof Reply.Err err && err.code() != ErrorCode.GONE
+                                    ? unknown(err.message())
+                                    : reply;
+                        })
+                .toCompletionStage();
+    }
+
+    private static CompletionStage<Reply> done(Reply reply) {
+        return CompletableFuture.completedFuture(reply);
+    }
+
+    private static Reply unknown(String why) {
+        return Reason.PEER_UNAVAILABLE
+                .refusal("cannot determine whether there is a new entry: " + why)
+                .reply();
+    }
+
+    /** Checks whether GET would return an entry now. It does not wait for a frozen cursor. */
+    private record Peek(CompletableFuture<Reply> found) implements SharedCursor.Reader {
+
+        @Override
+        public void done(List<Buffer> entries, Throwable failure) {
+            if (failure != null) {
+                found.complete(Refusals.of(failure));
+            } else {
+                found.complete(entries.isEmpty() ? Reply.empty() : Reply.ok());
+            }
+        }
+
+        @Override
+        public boolean mayWait() {
+            return false;
+        }
+    }
+}

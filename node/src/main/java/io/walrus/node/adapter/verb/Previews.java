@@ -1,0 +1,275 @@
+package io.walrus.node.adapter.verb;
+
+import io.vertx.core.Future;
+import io.walrus.client.OffsetRange;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.SetReads;
+import io.walrus.metadata.MetadataCommand.SetReplicas;
+import io.walrus.metadata.MetadataCommand.SetRetention;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.ReadRule;
+import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.operation.group.GroupReport;
+import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.operation.topic.EndedGuarantee;
+import io.walrus.node.operation.topic.SettingsChange;
+import io.walrus.node.plane.Consequences;
+import io.walrus.node.plane.Consequences.Counts;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Router;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.retention.RetentionPlan;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PreviewCommand;
+import io.walrus.protocol.ReadableEntries;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Retention;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Answers PREVIEW. It applies the real metadata commands to a copy of the metadata, and has
+ * retention and compaction plan for the result. Any thread may call; nothing blocks.
+ */
+public final class Previews {
+
+    /** Settings can change while a leader is down, so the warnings must not wait for its counts. */
+    private static final long COUNT_MILLIS_MAX = 5_000;
+
+    private final MetadataService metadata;
+    private final Router router;
+    private final DataPlane plane;
+    private final BiFunction<ClusterMetadata, TopicMetadata, CompletionStage<Long>> compactable;
+    private final Scheduler scheduler;
+
+    /**
+     * @param compactable counts the entries that compaction would examine in a partition
+     */
+    public Previews(
+            MetadataService metadata,
+            Router router,
+            DataPlane plane,
+            BiFunction<ClusterMetadata, TopicMetadata, CompletionStage<Long>> compactable,
+            Scheduler scheduler) {
+        this.metadata = metadata;
+        this.router = router;
+        this.plane = plane;
+        this.compactable = compactable;
+        this.scheduler = scheduler;
+    }
+
+    Future<Consequences> answer(TopicMetadata topic, PreviewCommand preview) {
+        if (topic.isInternal()) {
+            return Refusals.failed(new Reply.Err(ErrorCode.BAD_TOPIC, topic.kind().whyReserved()));
+        }
+        return Refusals.caughtUp(metadata)
+                .compose(current -> of(StoredTopic.of(topic), preview.changes()));
+    }
+
+    private Future<Consequences> of(StoredTopic stored, List<Command> changes) {
+        ClusterMetadata view = metadata.view();
+        TopicMetadata topic = stored.knownIn(view).orElse(null);
+        if (topic == null) {
+            return Refusals.failed(Reply.Err.unknownTopic(stored.name()));
+        }
+        if (changes.get(0) instanceof RecordCommand.Trim trim) {
+            return plane.offsets(stored)
+                    .compose(range -> ofTrim(view, topic, range, trim.topicOffset()));
+        }
+        if (changes.get(0) instanceof GroupCommand.Set set) {
+            return plane.group(stored, set.group())
+                    .map(status -> ofGroup(view, topic, status.report(), set));
+        }
+        try {
+            return ofSettings(view, topic, changes);
+        } catch (IllegalArgumentException invalid) {
+            return Refusals.failed(
+                    new Reply.Err(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage())));
+        }
+    }
+
+    private Future<Consequences> ofTrim(
+            ClusterMetadata view, TopicMetadata partition, OffsetRange range, long offset) {
+        if (offset > range.end()) {
+            throw new RefusedException(
+                    ErrorCode.BAD_REQUEST,
+                    "the offset must not be beyond the end of %s, which is %d, got %d"
+                            .formatted(partition.name(), range.end(), offset));
+        }
+        long start = Math.max(offset, range.start());
+        ReadableEntries entries = TopicOffsets.readable(partition, unsealed -> 0);
+        long kept = entries.withOffsets(start, range.end()).count();
+        List<EndedGuarantee> ended = EndedGuarantee.ofTrim(view, partition, offset);
+        return plane.lag(partition, entries.withOffsets(range.start(), start), range.start())
+                .map(removed -> new Counts(0, removed, 0, kept, 0, 0, true))
+                .map(counts -> result(view, partition, start > range.start(), ended, counts));
+    }
+
+    private static Consequences ofGroup(
+            ClusterMetadata view,
+            TopicMetadata partition,
+            GroupReport group,
+            GroupCommand.Set set) {
+        List<EndedGuarantee> ended =
+                EndedGuarantee.ofGroup(group.maxDeliveries(), group.deadLetterTopic(), set);
+        return result(
+                view,
+                partition,
+                !ended.isEmpty() || group.maxDeliveries() != set.maxDeliveries(),
+                ended,
+                new Counts(
+                        0,
+                        0,
+                        0,
+                        group.waiting()
+                                + group.taken()
+                                + group.overdue()
+                                + group.delayed()
+                                + group.deadLetters(),
+                        0,
+                        0,
+                        true));
+    }
+
+    private Future<Consequences> ofSettings(
+            ClusterMetadata before, TopicMetadata topic, List<Command> changes) {
+        ClusterMetadata after = resultOf(before, topic.name(), changes);
+        TopicMetadata changed = after.topic(topic.name()).orElseThrow();
+        var ended = new ArrayList<>(EndedGuarantee.between(before, after, topic.name()));
+        boolean setsRule = false;
+        for (Command change : changes) {
+            setsRule |=
+                    change instanceof Command.Keep
+                            || (change instanceof Command.KeepAll && after.limitsApplyTo(changed));
+            if (change instanceof RecordCommand.Partitions parts) {
+                ended.addAll(EndedGuarantee.ofPartitions(changed, parts.count()));
+            }
+        }
+        boolean differs =
+                !ended.isEmpty()
+                        || !changed.equals(topic)
+                        || !after.retentionOf(changed).equals(before.retentionOf(topic))
+                        || after.replicasOf(changed) != before.replicasOf(topic);
+        RetentionRule rule = after.retentionOf(changed);
+        boolean removesRead = setsRule && RetentionPlan.removesWhatIsRead(changed, rule);
+        boolean removes = removesRead || (setsRule && rule.isLimited());
+        boolean compacts =
+                TopicSettings.isCompactionEnabled(changed.settings())
+                        && (setsRule || !changed.settings().equals(topic.settings()));
+        Future<Counts> counted;
+        if (removesRead && !RetentionPlan.removesWhatIsRead(topic, rule)) {
+            // The leaders plan with the current settings, under which this rule removes nothing.
+            counted = Future.succeededFuture(Counts.UNKNOWN);
+        } else if (removes || compacts || !ended.isEmpty()) {
+            counted =
+                    countAll(
+                            after.partitionsOf(topic.name()),
+                            one ->
+                                    count(
+                                            after,
+                                            one,
+                                            removes ? rule : RetentionRule.EVERYTHING,
+                                            compacts));
+        } else {
+            counted = Future.succeededFuture(Counts.NONE);
+        }
+        return counted.map(counts -> result(after, changed, differs, ended, counts));
+    }
+
+    private static ClusterMetadata resultOf(
+            ClusterMetadata before, String topic, List<Command> changes) {
+        ClusterMetadata view = before;
+        for (Command change : changes) {
+            view =
+                    SettingsChange.resultOf(
+                            view, commandsOf(view, view.topic(topic).orElseThrow(), change));
+        }
+        return view;
+    }
+
+    private static List<MetadataCommand> commandsOf(
+            ClusterMetadata view, TopicMetadata topic, Command change) {
+        if (change instanceof Command.Keep keep) {
+            return SettingsChange.keeping(view, topic, keep.rule().map(RetentionHandlers::rule));
+        } else if (change instanceof ConfigCommand config) {
+            return SettingsChange.editing(view, topic, config.settings());
+        } else if (change instanceof Command.KeepAll keep) {
+            return List.of(
+                    new SetRetention("", 0, Optional.of(RetentionHandlers.rule(keep.rule()))));
+        } else if (change instanceof Command.Replicas set) {
+            return List.of(new SetReplicas(topic.name(), topic.id(), set.replicas()));
+        } else if (change instanceof Command.Factor set) {
+            return List.of(new SetReplicas("", 0, set.replicas()));
+        } else if (change instanceof Command.Reads reads) {
+            return List.of(new SetReads(topic.name(), topic.id(), ReadRule.of(reads.rule())));
+        }
+        // New partitions are empty, and change nothing in the existing ones.
+        return List.of();
+    }
+
+    private Future<Counts> countAll(
+            List<TopicMetadata> partitions, Function<TopicMetadata, Future<Counts>> count) {
+        long deadlineNanos = scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(COUNT_MILLIS_MAX);
+        return new ConcurrencyLimit(WholeTopics.IN_FLIGHT_MAX)
+                .each(partitions, partition -> until(deadlineNanos, () -> count.apply(partition)))
+                .map(all -> all.stream().reduce(Counts.NONE, Counts::plus));
+    }
+
+    private Future<Counts> until(long deadlineNanos, Supplier<Future<Counts>> count) {
+        long leftMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - scheduler.nanoTime());
+        return leftMillis <= 0
+                ? Future.succeededFuture(Counts.UNKNOWN)
+                : scheduler
+                        .within(leftMillis, count.get(), TimeoutException::new)
+                        .otherwise(Counts.UNKNOWN);
+    }
+
+    /** The leader plans for retention, and leaders of earlier releases answer EXCESS too. */
+    private Future<Counts> count(
+            ClusterMetadata after, TopicMetadata partition, RetentionRule rule, boolean compacts) {
+        Future<Long> examined =
+                compacts
+                        ? Future.fromCompletionStage(compactable.apply(after, partition))
+                        : Future.succeededFuture(0L);
+        var question = new Command.Excess(partition.name(), Optional.of(retention(rule)));
+        return router.call(StoredTopic.of(partition), question, ReplyCodecs.EXCESS)
+                .compose(excess -> examined.map(entries -> Counts.of(excess, entries)));
+    }
+
+    private static Consequences result(
+            ClusterMetadata view,
+            TopicMetadata topic,
+            boolean changes,
+            List<EndedGuarantee> ended,
+            Counts counts) {
+        return new Consequences(
+                changes,
+                retention(view.retentionOf(topic)),
+                !view.limitsApplyTo(topic),
+                ended,
+                counts);
+    }
+
+    private static Retention retention(RetentionRule rule) {
+        return new Retention(rule.ageMillis(), rule.bytes(), rule.entries(), rule.unread());
+    }
+}

@@ -1,0 +1,271 @@
+package io.walrus.node.adapter.verb;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.node.routing.Answer;
+import io.walrus.node.routing.RoutedRequest;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.NodeMemory.Use;
+import io.walrus.node.task.Reservation;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.GenerationCommand;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PlacedRead;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Request;
+import io.walrus.protocol.TransactionCommand;
+import io.walrus.protocol.Verb;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Reserves the memory of a reply before its entries are read.
+ *
+ * <p>While half of the memory for replies is in use, replies are made shorter than their requests
+ * allow. When all of it is in use, requests wait here. A reservation lasts for one attempt, so a
+ * request that waits for entries or for a leader holds none. The connection accounts for the reply
+ * itself. Any thread; nothing blocks.
+ */
+public final class ReplyMemory {
+
+    /** A reply is never limited to less than this. */
+    private static final int SHORT_REPLY_BYTES = 64 << 10;
+
+    /** Covers the length of an entry on the wire, and a part of the objects that hold it. */
+    private static final int ENTRY_OVERHEAD_BYTES = 32;
+
+    private final NodeMemory memory;
+    private final MemoryBudget budget;
+
+    public ReplyMemory(NodeMemory memory) {
+        this.memory = memory;
+        this.budget = memory.budget(Use.REPLIES);
+    }
+
+    /** The memory that a reply holds until it is sent; 0 for a reply of a few words. */
+    public static long bytesOf(Reply reply) {
+        if (reply instanceof Reply.Json json) {
+            return json.text().length();
+        }
+        long bytes = 0;
+        List<Buffer> entries = entriesOf(reply);
+        for (int i = 0; i < entries.size(); i++) {
+            bytes += ENTRY_OVERHEAD_BYTES + entries.get(i).length();
+        }
+        return bytes;
+    }
+
+    /**
+     * How many of a connection's pipelined reads may start together: at least one, and as many as
+     * are likely to get replies of full length. This limits what a client holds if it stalls.
+     */
+    public static int readsToStart(List<Request> reads, NodeMemory memory) {
+        long left = bytesForFullReplies(memory.budget(Use.REPLIES));
+        int count = 0;
+        while (count < reads.size() && left > 0) {
+            // Successive GETs are served as one request, so they need no reservation each.
+            int asked =
+                    reads.get(count) instanceof Command command
+                                    && !(command.unpinned() instanceof Command.Get)
+                            ? bytesAskedBy(command.unpinned())
+                            : 0;
+            left -= asked == 0 ? SHORT_REPLY_BYTES : Math.max(asked, memory.entryBytesMax());
+            count += left < 0 ? 0 : 1;
+        }
+        return Math.max(1, count);
+    }
+
+    /** Runs a request once there is memory for its reply, possibly with a lower byte limit. */
+    void admit(RoutedRequest request, Consumer<RoutedRequest> handler) {
+        int asked = bytesAskedBy(request.command());
+        int capped = (int) Math.min(asked, budget.limitBytes() / 4);
+        if (asked == 0 || request.answer() instanceof Attempt) {
+            handler.accept(request);
+        } else if (request.isForwarded()) {
+            // The other node has reserved memory for it, and must not wait for this node's clients.
+            handler.accept(request.with(limited(request.command(), capped), request.answer()));
+        } else if (request.command().waitMillis() > 0) {
+            // Each attempt of a TAKE that waits is admitted separately.
+            handler.accept(request);
+        } else {
+            reserve(request, capped, handler);
+        }
+    }
+
+    private void reserve(RoutedRequest request, int asked, Consumer<RoutedRequest> handler) {
+        int allowed =
+                (int) Math.min(asked, Math.max(SHORT_REPLY_BYTES, bytesForFullReplies(budget)));
+        // A reply has at least one entry, however large.
+        long bytes = Math.max(allowed, memory.entryBytesMax());
+        var attempt = new Attempt(request, bytes, () -> reserve(request, asked, handler));
+        RoutedRequest reserved = request.with(limited(request.command(), allowed), attempt);
+        if (attempt.reservation.tryAdd(bytes)) {
+            attempt.start(reserved, handler);
+            return;
+        }
+        attempt.reservation.addLater(
+                bytes,
+                !(request.command() instanceof GroupCommand),
+                () -> {
+                    if (request.isConnected().getAsBoolean()) {
+                        attempt.start(reserved, handler);
+                    } else {
+                        attempt.accept(Reply.empty());
+                    }
+                });
+    }
+
+    private static long bytesForFullReplies(MemoryBudget budget) {
+        return budget.limitBytes() / 2 - budget.usedBytes();
+    }
+
+    /** The byte limit of a request; 1 if it asks for one entry, and 0 if it asks for none. */
+    private static int bytesAskedBy(Command command) {
+        if (command instanceof Command.Read read) {
+            return read.maxBytes();
+        } else if (command instanceof Command.ReadTimed read) {
+            return read.maxBytes();
+        } else if (command instanceof RecordCommand.Read read) {
+            return read.maxBytes();
+        } else if (command instanceof PlacedRead read) {
+            return read.maxBytes();
+        } else if (command instanceof TransactionCommand.ReadPast past) {
+            return past.read().maxBytes();
+        } else if (command instanceof GenerationCommand.Read read) {
+            return read.maxBytes();
+        } else if (command instanceof BackupCommand.Dump dump) {
+            return dump.maxBytes();
+        } else if (command instanceof BackupCommand.DumpCompacted compacted) {
+            return compacted.dump().maxBytes();
+        } else if (command instanceof GroupCommand.TakeRecords records) {
+            return records.take().maxBytes();
+        } else if (command instanceof RecordCommand.Get get) {
+            return get.maxBytes();
+        } else if (command instanceof Command.GetBatch get) {
+            return get.maxBytes();
+        } else if (command instanceof Command.GetCounted get) {
+            return get.maxBytes();
+        } else if (command instanceof GroupCommand.Take take) {
+            return take.maxBytes();
+        }
+        return command instanceof Command.Get
+                        || command instanceof Command.Peek
+                        || command instanceof Command.Fetch
+                        || command instanceof BackupCommand.Digest
+                ? 1
+                : 0;
+    }
+
+    private static Command.OnTopic limited(Command.OnTopic command, int bytes) {
+        if (bytes >= bytesAskedBy(command)) {
+            return command;
+        } else if (command instanceof Command.Read read) {
+            return new Command.Read(read.topic(), read.segment(), read.offset(), bytes);
+        } else if (command instanceof Command.ReadTimed read) {
+            return new Command.ReadTimed(read.topic(), read.segment(), read.offset(), bytes);
+        } else if (command instanceof BackupCommand.Dump dump) {
+            return new BackupCommand.Dump(dump.topic(), dump.segment(), dump.offset(), bytes);
+        } else if (command instanceof BackupCommand.DumpCompacted compacted) {
+            return new BackupCommand.DumpCompacted(
+                    (BackupCommand.Dump) limited(compacted.dump(), bytes), compacted.generation());
+        } else if (command instanceof RecordCommand.Read read) {
+            return new RecordCommand.Read(read.topic(), read.segment(), read.offset(), bytes);
+        } else if (command instanceof PlacedRead read) {
+            return new PlacedRead(read.topic(), read.segment(), read.offset(), bytes);
+        } else if (command instanceof TransactionCommand.ReadPast past) {
+            return new TransactionCommand.ReadPast(
+                    (PlacedRead) limited(past.read(), bytes), past.skipped());
+        } else if (command instanceof GenerationCommand.Read read) {
+            return new GenerationCommand.Read(
+                    read.topic(),
+                    read.segment(),
+                    read.generation(),
+                    read.offset(),
+                    bytes,
+                    read.reach());
+        } else if (command instanceof GroupCommand.TakeRecords records) {
+            return new GroupCommand.TakeRecords((GroupCommand.Take) limited(records.take(), bytes));
+        } else if (command instanceof RecordCommand.Get get) {
+            return new RecordCommand.Get(get.topic(), get.maxEntries(), bytes);
+        } else if (command instanceof Command.GetBatch get) {
+            return new Command.GetBatch(get.topic(), get.maxEntries(), bytes);
+        } else if (command instanceof Command.GetCounted get) {
+            return new Command.GetCounted(get.topic(), get.maxEntries(), bytes);
+        }
+        var take = (GroupCommand.Take) command;
+        return new GroupCommand.Take(
+                take.topic(),
+                take.group(),
+                take.maxEntries(),
+                bytes,
+                take.holdMillis(),
+                take.waitMillis());
+    }
+
+    private static List<Buffer> entriesOf(Reply reply) {
+        if (reply instanceof Reply.Batch batch) {
+            return batch.entries();
+        } else if (reply instanceof Reply.Entries entries) {
+            return entries.entries();
+        } else if (reply instanceof Reply.OkPayload one) {
+            return List.of(one.payload());
+        }
+        return reply instanceof Reply.Fetched one ? List.of(one.payload()) : List.of();
+    }
+
+    /** Passes the reply on, and then releases the memory that was reserved for it. */
+    private final class Attempt implements Answer {
+
+        private final RoutedRequest original;
+        private final Reservation reservation = budget.newReservation();
+
+        private final long reservedBytes;
+        private final Runnable again;
+
+        Attempt(RoutedRequest original, long reservedBytes, Runnable again) {
+            this.original = original;
+            this.reservedBytes = reservedBytes;
+            this.again = again;
+        }
+
+        void start(RoutedRequest reserved, Consumer<RoutedRequest> handler) {
+            try {
+                handler.accept(reserved);
+            } catch (RuntimeException | Error thrown) {
+                reservation.close();
+                throw thrown;
+            }
+        }
+
+        @Override
+        public RoutedRequest release(RoutedRequest request) {
+            reservation.close();
+            return original;
+        }
+
+        @Override
+        public void accept(Reply reply) {
+            // Only the first entry can exceed the byte limit; GETM puts a count before it.
+            List<Buffer> entries = entriesOf(reply);
+            long largest = 0;
+            for (int i = 0; i < Math.min(2, entries.size()); i++) {
+                largest = Math.max(largest, entries.get(i).length());
+            }
+            memory.noteEntry(largest);
+            // Many readers may meet an unexpectedly large entry at once, and must then take turns.
+            if (largest - reservedBytes > Math.max(0, budget.freeBytes())
+                    && original.command().verb().effect() == Verb.Effect.NONE) {
+                reservation.close();
+                again.run();
+                return;
+            }
+            try {
+                original.answer().accept(reply);
+            } finally {
+                reservation.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,135 @@
+package io.walrus.node.adapter.verb;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.SetAsideCopies;
+import io.walrus.node.storage.SetAsideCopies.Copy;
+import io.walrus.node.storage.SetAsideReader;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.LossCommand;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.SetAsideRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Lists, reads and deletes the entries that this node has set aside. Any thread; nothing blocks.
+ */
+final class SetAsideHandlers {
+    private static final int LISTED_MAX = 1_000;
+
+    private final MetadataService metadata;
+    private final SetAsideCopies copies;
+
+    SetAsideHandlers(MetadataService metadata, SetAsideCopies copies) {
+        this.metadata = metadata;
+        this.copies = copies;
+    }
+
+    /** Catches up first, so that entries which the cluster has just removed are not handed out. */
+    CompletionStage<Reply> answer(SetAsideRequest command) {
+        return metadata.catchUp()
+                .thenCompose(
+                        isUpToDate ->
+                                isUpToDate
+                                        ? answer(metadata.view(), command)
+                                        : CompletableFuture.completedStage(Refusals.unreachable()));
+    }
+
+    private CompletionStage<Reply> answer(ClusterMetadata view, SetAsideRequest command) {
+        String topics = command.topics();
+        if (!topics.equals(LossCommand.ALL)
+                && view.topic(ClientRequests.storedName(topics)).isEmpty()) {
+            throw new RefusedException(Reply.Err.unknownTopic(topics));
+        }
+        if (command instanceof SetAsideRequest.ListSetAside list) {
+            return CompletableFuture.completedStage(list(view, topics, list.skipped()));
+        }
+        return command instanceof SetAsideRequest.ReadSetAside read
+                ? read(view, read)
+                : delete(view, (SetAsideRequest.DeleteSetAside) command);
+    }
+
+    private Reply list(ClusterMetadata view, String topics, int skipped) {
+        List<Copy> all =
+                copies.list(view).stream()
+                        .filter(one -> covers(topics, one.segment().topic().name()))
+                        .toList();
+        var rows = new JsonArray();
+        all.stream().skip(skipped).limit(LISTED_MAX).forEach(copy -> rows.add(row(view, copy)));
+        return new Reply.Json(
+                new JsonObject().put("count", all.size()).put("copies", rows).encode());
+    }
+
+    private CompletionStage<Reply> read(ClusterMetadata view, SetAsideRequest.ReadSetAside read) {
+        Optional<Copy> copy = find(view, read.topics(), read.segment(), read.generation());
+        if (copy.isEmpty()) {
+            throw new RefusedException(
+                    ErrorCode.GONE,
+                    "nothing of segment %d of %s is set aside on this node; see 'walrus node set-aside list'"
+                            .formatted(read.segment(), read.topics()));
+        }
+        return copies.read(copy.get(), read.offset())
+                .thenApply(page -> batch(read.segment(), page));
+    }
+
+    private CompletionStage<Reply> delete(
+            ClusterMetadata view, SetAsideRequest.DeleteSetAside delete) {
+        return find(view, delete.topics(), delete.segment(), delete.generation())
+                .map(copy -> copies.discard(copy, view))
+                .orElseGet(() -> CompletableFuture.completedStage(null))
+                .thenApply(deleted -> Reply.ok());
+    }
+
+    private Optional<Copy> find(
+            ClusterMetadata view, String partition, int number, long generation) {
+        return view.topic(ClientRequests.storedName(partition))
+                .map(topic -> new StoredSegment(StoredTopic.of(topic), number, generation))
+                .flatMap(segment -> copies.examine(segment, view));
+    }
+
+    private static boolean covers(String topics, String partition) {
+        return topics.equals(LossCommand.ALL)
+                || topics.equals(Partition.of(partition).topic())
+                || ClientRequests.storedName(topics).equals(partition);
+    }
+
+    private static JsonObject row(ClusterMetadata view, Copy copy) {
+        TopicMetadata topic = copy.segment().topic().knownIn(view).orElseThrow();
+        return new JsonObject()
+                .put("topic", topic.topicName())
+                .put("partition", topic.partition())
+                .put("partitioned", view.topic(topic.topicName() + "@1").isPresent())
+                .put("compacted", TopicSettings.isCompactionEnabled(topic.settings()))
+                .put("segment", copy.segment().number())
+                .put("generation", copy.segment().generation())
+                .put("from", copy.from())
+                .put("end", copy.end());
+    }
+
+    private static Reply batch(int segment, SetAsideReader.Page page) {
+        var entries = new ArrayList<Buffer>();
+        entries.add(Buffer.buffer().appendLong(page.damaged()));
+        for (SetAsideReader.Found found : page.entries()) {
+            entries.add(
+                    Buffer.buffer()
+                            .appendLong(found.offset())
+                            .appendByte((byte) (found.isUndecided() ? 1 : 0))
+                            .appendBuffer(found.stored().encode()));
+        }
+        return new Reply.Batch(segment, page.next(), entries);
+    }
+}

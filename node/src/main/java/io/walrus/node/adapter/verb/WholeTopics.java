@@ -1,0 +1,157 @@
+package io.walrus.node.adapter.verb;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.plane.Excess;
+import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Answer;
+import io.walrus.node.routing.PartitionTurns;
+import io.walrus.node.routing.Router;
+import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.SerialTask;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandParser;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Answers a client's request that names a topic with several partitions, by asking each of them. It
+ * refuses requests that take or return a place, since a place belongs to one partition. Any thread
+ * may call; nothing blocks.
+ */
+final class WholeTopics {
+
+    /** The number of partitions that one request asks at a time. */
+    static final int IN_FLIGHT_MAX = 32;
+
+    private final Router router;
+    private final LongPolls longPolls;
+    private final MetadataService metadata;
+    private final WholeTopicGroups groups;
+    private final PartitionTurns readTurns = new PartitionTurns();
+
+    WholeTopics(Router router, LongPolls longPolls, MetadataService metadata) {
+        this.router = router;
+        this.longPolls = longPolls;
+        this.metadata = metadata;
+        this.groups = new WholeTopicGroups(router, metadata);
+    }
+
+    void answer(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+        var command = (Command.OnTopic) sent.unpinned();
+        List<TopicMetadata> partitions = metadata.view().partitionsOf(sent.topic());
+        if (partitions.isEmpty()) {
+            answer.accept(Reply.Err.unknownTopic(sent.topic()));
+        } else if (command instanceof Command.Get
+                || command instanceof Command.GetBatch
+                || command instanceof Command.GetCounted) {
+            take(command, partitions, isConnected, answer);
+        } else if (command instanceof RecordCommand.WaitAny
+                || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
+            longPolls.addAny(partitions, router.request(command, isConnected, answer));
+        } else if (WholeTopicGroups.covers(command)) {
+            groups.answer(sent, answer);
+        } else if (command instanceof Command.Roll
+                || command instanceof RecordCommand.DeleteCursor) {
+            Answer.of(answer)
+                    .completeWith(
+                            ReplyCodecs.DONE,
+                            askAll(command, partitions, ReplyCodecs.DONE).mapEmpty());
+        } else if (command instanceof Command.Excess) {
+            Answer.of(answer)
+                    .completeWith(
+                            ReplyCodecs.EXCESS,
+                            askAll(command, partitions, ReplyCodecs.EXCESS)
+                                    .map(each -> each.stream().reduce(Excess::plus).orElseThrow()));
+        } else {
+            answer.accept(Partition.refusal(command.verb(), sent.topic(), partitions.size()));
+        }
+    }
+
+    /** Answers a long poll that has ended because its topic grew, without waiting any longer. */
+    void answerGrown(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+        if (sent.unpinned() instanceof Command.Wait wait && wait.isAtSharedCursor()) {
+            answer.accept(Reply.ok());
+        } else {
+            answer(sent, isConnected, answer);
+        }
+    }
+
+    /**
+     * Takes entries from the first partition that has any. Each request starts at the next
+     * partition, so that a busy one cannot starve the others. An error ends the request, because
+     * EMPTY must mean that all partitions are empty.
+     */
+    private void take(
+            Command.OnTopic get,
+            List<TopicMetadata> partitions,
+            BooleanSupplier isConnected,
+            Consumer<Reply> answer) {
+        var inTurn = new ArrayList<>(partitions);
+        Collections.rotate(inTurn, -readTurns.next(get.topic(), partitions.size()));
+        new Take(get, inTurn.iterator(), isConnected, answer).rounds.request();
+    }
+
+    /** Fails with the first error, if there is one, and then asks no further partitions. */
+    private <T> Future<List<T>> askAll(
+            Command.OnTopic command, List<TopicMetadata> partitions, ReplyCodec<T> codec) {
+        return new ConcurrencyLimit(IN_FLIGHT_MAX)
+                .each(partitions, partition -> router.call(pinned(command, partition), codec));
+    }
+
+    private CompletableFuture<Reply> ask(
+            Command.OnTopic command, TopicMetadata partition, BooleanSupplier isConnected) {
+        var reply = new CompletableFuture<Reply>();
+        router.ask(pinned(command, partition), false, isConnected, reply::complete);
+        return reply;
+    }
+
+    static Command.OnTopic pinned(Command.OnTopic command, TopicMetadata partition) {
+        return new PinnedCommand(
+                partition.id(), 0, CommandParser.withTopic(command, partition.name()));
+    }
+
+    /** One GET, GETB or GETM. Each round asks one partition. */
+    private final class Take {
+        private final Command.OnTopic get;
+        private final Iterator<TopicMetadata> partitions;
+        private final BooleanSupplier isConnected;
+        private final Consumer<Reply> answer;
+        private final SerialTask rounds = new SerialTask(this::askNext);
+
+        Take(
+                Command.OnTopic get,
+                Iterator<TopicMetadata> partitions,
+                BooleanSupplier isConnected,
+                Consumer<Reply> answer) {
+            this.get = get;
+            this.partitions = partitions;
+            this.isConnected = isConnected;
+            this.answer = answer;
+        }
+
+        private CompletionStage<Void> askNext() {
+            return ask(get, partitions.next(), isConnected)
+                    .thenAccept(
+                            reply -> {
+                                if (reply instanceof Reply.Empty && partitions.hasNext()) {
+                                    rounds.request();
+                                } else {
+                                    answer.accept(reply);
+                                }
+                            });
+        }
+    }
+}

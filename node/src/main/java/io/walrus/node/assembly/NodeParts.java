@@ -1,0 +1,125 @@
+package io.walrus.node.assembly;
+
+import io.vertx.core.Context;
+import io.vertx.core.Deployable;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.ThreadingModel;
+import io.vertx.core.Vertx;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
+
+/**
+ * The verticles of one node, which stop in the node's order no matter who undeploys them.
+ *
+ * <p>Vert.x undeploys child verticles all at once and before their parent, and {@code
+ * vertx.close()} does the same with top-level verticles. A node needs all of its parts while it
+ * hands over its topics. So when Vert.x undeploys a part, the part keeps running, asks the node to
+ * stop, and makes Vert.x wait until its turn has come.
+ */
+final class NodeParts {
+
+    /** When a part stops. Parts of one stage stop in the reverse order of their deployment. */
+    enum Stage {
+        SERVICES,
+        /** After the services, whose last replies still go out through the client port. */
+        LISTENERS,
+        STORAGE
+    }
+
+    private final Vertx vertx;
+    private final Runnable onUndeploy;
+    private final Deque<Part> parts = new ConcurrentLinkedDeque<>();
+    private volatile boolean isStopping;
+    private volatile boolean isUndeployedByVertx;
+
+    /**
+     * @param onUndeploy must stop the node; called when Vert.x undeploys a part of a running node
+     */
+    NodeParts(Vertx vertx, Runnable onUndeploy) {
+        this.vertx = vertx;
+        this.onUndeploy = onUndeploy;
+    }
+
+    Future<String> deploy(Deployable verticle, ThreadingModel model, Stage stage) {
+        var part = new Part(verticle, stage);
+        parts.push(part);
+        // Checked after the push: either a concurrent stop finds the part, or the part is not
+        // deployed.
+        Future<String> deployed =
+                isStopping
+                        ? Future.failedFuture("the node was stopped before it was ready")
+                        : vertx.deployVerticle(
+                                part, new DeploymentOptions().setThreadingModel(model));
+        return deployed.andThen(part.deployed);
+    }
+
+    /** Stops all parts of a stage one after the other, even if one of them fails. */
+    Future<Void> stop(Stage stage) {
+        isStopping = true;
+        Future<Void> stopped = Future.succeededFuture();
+        for (Part part : List.copyOf(parts)) {
+            if (part.stage == stage && parts.remove(part)) {
+                stopped = stopped.eventually(part::stop);
+            }
+        }
+        return stopped;
+    }
+
+    private final class Part implements Deployable {
+
+        private final Deployable verticle;
+        private final Stage stage;
+        private final Promise<String> deployed = Promise.promise();
+        private final Promise<Void> stopped = Promise.promise();
+
+        /** Gives the verticle's context once it has started. */
+        private volatile Future<Context> started = Future.failedFuture("not started");
+
+        Part(Deployable verticle, Stage stage) {
+            this.verticle = verticle;
+            this.stage = stage;
+        }
+
+        @Override
+        public Future<?> deploy(Context context) throws Exception {
+            started = verticle.deploy(context).map(context);
+            return started;
+        }
+
+        @Override
+        public Future<?> undeploy(Context context) {
+            if (!stopped.future().isComplete()) {
+                isUndeployedByVertx = true;
+                onUndeploy.run();
+            }
+            return stopped.future().otherwiseEmpty();
+        }
+
+        /** Waits for a start that is in progress. */
+        Future<Void> stop() {
+            deployed.future()
+                    .onComplete(
+                            ended -> started.onComplete(this::stopOn, never -> stopped.complete()));
+            return stopped.future()
+                    .eventually(
+                            () ->
+                                    isUndeployedByVertx
+                                            ? Future.<Void>succeededFuture()
+                                            : deployed.future().compose(vertx::undeploy));
+        }
+
+        private void stopOn(Context context) {
+            context.runOnContext(
+                    there -> {
+                        try {
+                            verticle.undeploy(context).<Void>mapEmpty().onComplete(stopped);
+                        } catch (Throwable failure) {
+                            stopped.fail(failure);
+                        }
+                    });
+        }
+    }
+}

@@ -1,0 +1,635 @@
+package io.walrus.node.assembly;
+
+import io.vertx.core.Deployable;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.ThreadingModel;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.metadata.raft.OutdatedDirectoryException;
+import io.walrus.metadata.raft.RaftMetadata;
+import io.walrus.metadata.raft.RaftMetadataOptions;
+import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.metadata.raft.classpath.HostLibraries;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.adapter.spi.KafkaFrontEnd;
+import io.walrus.node.adapter.tcp.LocalTransport;
+import io.walrus.node.adapter.tcp.LocalVerticle;
+import io.walrus.node.adapter.tcp.ProtocolVerticle;
+import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.assembly.maintenance.RoutingVerticle;
+import io.walrus.node.assembly.membership.Polling;
+import io.walrus.node.assembly.membership.RaftMembershipChanges;
+import io.walrus.node.assembly.options.OptionRules;
+import io.walrus.node.observe.WalrusVersion;
+import io.walrus.node.observe.health.DiskForecast;
+import io.walrus.node.observe.report.NodeReports;
+import io.walrus.node.observe.status.ConnectionCounts;
+import io.walrus.node.observe.status.ReplicaSentence;
+import io.walrus.node.operation.upgrade.Upgrades;
+import io.walrus.node.routing.RoutingOptions;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.routing.peer.PeerOptions;
+import io.walrus.node.security.PeerToken;
+import io.walrus.node.security.PortTls;
+import io.walrus.node.security.SecurityFiles;
+import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.segment.replica.BalanceOptions;
+import io.walrus.node.storage.LogDirectory;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.StorageVerticle;
+import io.walrus.node.storage.packed.PackOptions;
+import io.walrus.node.storage.write.LeasedWrites;
+import io.walrus.node.storage.write.StorageOptions;
+import io.walrus.node.storage.write.WriteGate;
+import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.MemoryAudit;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.OutOfMemoryWatch;
+import io.walrus.node.task.SystemScheduler;
+import io.walrus.protocol.FrameParser;
+import io.walrus.protocol.Verb;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Creates the parts of one node, in the order in which they need each other: storage (which locks
+ * the directory), metadata, routing, and the client port last; and takes them down in the opposite
+ * order, but for the client port, on which routing still answers.
+ */
+public final class NodeWiring {
+    private static final long CURSORS_MILLIS_MAX = 2_000;
+
+    private static final System.Logger LOG = System.getLogger(NodeWiring.class.getName());
+    private static final long LEASE_SYNC_MILLIS = 100;
+    private static final long READY_MILLIS_MAX = 60_000;
+    private static final int PEER_CONNECTIONS_PER_LOOP = 2;
+    private static final int PEER_CONNECT_MILLIS = 1_000;
+
+    private final Vertx vertx;
+    private final NodeOptions options;
+    private final boolean isAddressNew;
+    private final SystemScheduler scheduler;
+    private final LongSupplier clockNanos;
+    private final WriteGate leasedWrites;
+    private final NodeFolders folders;
+    private final NodeMemory memory;
+    private final OutOfMemoryWatch outOfMemory;
+    private final NodeParts parts;
+    private final Promise<ProtocolVerticle.Services> services = Promise.promise();
+    private final Promise<Void> failure = Promise.promise();
+
+    private final ConnectionCounts clientConnections = new ConnectionCounts();
+
+    private volatile Future<RaftMetadata> starting = Future.succeededFuture();
+    private volatile RaftMetadata metadata;
+    private final Promise<Void> left = Promise.promise();
+    private volatile DataPlaneWiring plane;
+    private volatile RaftMembershipChanges membership;
+    private volatile PeerLinks peers;
+    private volatile SegmentStore store;
+    private volatile LocalVerticle local;
+    private volatile ReservedPort reservedPort;
+    private volatile int clientPort;
+    private volatile boolean isStopping;
+    private volatile long diskTimer = -1;
+    private final NodeConsole console;
+    private final SecurityFiles security;
+    private final PortTls tls;
+    private final KafkaPort kafka;
+    private final List<ProtocolVerticle> listeners = new CopyOnWriteArrayList<>();
+
+    /**
+     * @param onUndeploy must stop the node; called when Vert.x undeploys it or closes
+     */
+    public NodeWiring(Vertx vertx, NodeOptions options, boolean isAddressNew, Runnable onUndeploy) {
+        this.vertx = vertx;
+        this.options = options;
+        this.isAddressNew = isAddressNew;
+        this.scheduler = new SystemScheduler("walrus-timer-" + options.nodeId());
+        this.clockNanos = scheduler::nanoTime;
+        this.leasedWrites =
+                new LeasedWrites(
+                        () -> metadata.holder(),
+                        () -> metadata.view(),
+                        () -> metadata.leaseDeadlineNanos(),
+                        scheduler);
+        this.memory =
+                new NodeMemory(
+                        PartOptions.memoryBytes(options), options.frameBytesMax(), clockNanos);
+        MemoryAudit.register(options.nodeId(), memory);
+        this.outOfMemory = new OutOfMemoryWatch(vertx);
+        // From the timer thread, because the context of a part ends while the node stops.
+        this.parts = new NodeParts(vertx, () -> scheduler.schedule(0, onUndeploy));
+        this.folders = new NodeFolders(vertx, options);
+        this.console = new NodeConsole(options, this, clockNanos);
+        this.security = new SecurityFiles(options, this::secure, this::peerToken);
+        this.tls = security.tls();
+        this.kafka = new KafkaPort(vertx, options, scheduler);
+    }
+
+    /**
+     * @param onOutOfMemory must stop the node
+     */
+    public Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
+        outOfMemory.start();
+        return security.start(vertx)
+                .compose(read -> kafka.load())
+                .compose(loaded -> checkProtobuf())
+                .compose(usable -> folders.check())
+                .compose(matching -> openStorage())
+                .compose(opened -> folders.adopt())
+                .compose(adopted -> reserveClientPort())
+                .compose(held -> kafka.reserve())
+                .compose(held -> watchDisk())
+                .compose(watched -> console.open(this::deploy, tls.forServer()))
+                .compose(opened -> startMetadata().recover(this::rejoinIfOutdated))
+                .compose(started -> folders.stamp(metadata))
+                .compose(stamped -> startRouting())
+                .compose(routing -> openForThisProcess())
+                .compose(opened -> openClientPort())
+                .compose(opened -> openKafkaPort())
+                .onSuccess(
+                        serving -> {
+                            if (!isStopping) {
+                                outOfMemory.whenCaught(onOutOfMemory);
+                            }
+                        });
+    }
+
+    /** Connections that are open go on with the certificates they were made with. */
+    private void secure(ServerSSLOptions changed) {
+        for (ProtocolVerticle listener : listeners) {
+            listener.secure(changed).onFailure(failure -> keepsEarlier("client", failure));
+        }
+        console.secure(changed).onFailure(failure -> keepsEarlier("HTTP", failure));
+        kafka.secure(changed).onFailure(failure -> keepsEarlier("Kafka", failure));
+        if (peers != null) {
+            peers.reconnect();
+        }
+    }
+
+    private static void keepsEarlier(String port, Throwable failure) {
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "cannot load the new certificate, so the {0} port continues to use the previous"
+                        + " one: {1}",
+                port,
+                failure.getMessage());
+    }
+
+    /** The current rules. */
+    AccessRules access() {
+        return security.rules();
+    }
+
+    SecurityFiles security() {
+        return security;
+    }
+
+    /** The metadata member checks this too, but only after the log has been created. */
+    private Future<Void> checkProtobuf() {
+        return vertx.executeBlocking(
+                () -> {
+                    HostLibraries.requireProtobufEarly();
+                    return null;
+                },
+                false);
+    }
+
+    private Future<Void> openStorage() {
+        store =
+                new SegmentStore(
+                        new StorageOptions(
+                                options.directory().resolve("log"),
+                                OptionRules.parseFsync(options.fsync()),
+                                options.segmentEntriesMax(),
+                                options.segmentBytesMax(),
+                                options.storageWorkers(),
+                                OptionRules.parseStorage(options.storage()),
+                                PackOptions.at(options.compressionRate())),
+                        leasedWrites,
+                        segment -> console.timed(plane.rollOver(segment)),
+                        console.storageObserver(),
+                        scheduler);
+        var verticle =
+                new StorageVerticle(
+                        store,
+                        "walrus-storage-" + options.nodeId() + "-" + System.identityHashCode(this),
+                        options.storageWorkers());
+        return parts.deploy(
+                        outOfMemory.watched(verticle),
+                        ThreadingModel.WORKER,
+                        NodeParts.Stage.STORAGE)
+                .mapEmpty();
+    }
+
+    /** Once a minute, samples the free space for a forecast and closes the files of idle topics. */
+    private Future<Void> watchDisk() {
+        if (!isStopping) {
+            diskTimer = vertx.setPeriodic(0, DiskForecast.SAMPLE_MILLIS, tick -> checkDisk());
+        }
+        return Future.succeededFuture();
+    }
+
+    private void checkDisk() {
+        vertx.executeBlocking(
+                        () -> {
+                            console.sampleDisk();
+                            store.closeIdleFiles();
+                            return null;
+                        },
+                        false)
+                .onFailure(
+                        failure ->
+                                LOG.log(
+                                        System.Logger.Level.DEBUG,
+                                        "the periodic check of the disk failed: {0}",
+                                        failure.getMessage()));
+    }
+
+    /** The node announces its client port when it joins, so the port must be known before. */
+    private Future<Void> reserveClientPort() {
+        return options.clientPort() == NodeOptions.NO_PORT
+                ? Future.succeededFuture()
+                : vertx.executeBlocking(
+                        () -> {
+                            reservedPort =
+                                    ReservedPort.take(options.clientHost(), options.clientPort());
+                            clientPort = reservedPort.number();
+                            return null;
+                        });
+    }
+
+    private Future<Void> releaseClientPort() {
+        return reservedPort == null
+                ? Future.succeededFuture()
+                : vertx.executeBlocking(
+                        () -> {
+                            reservedPort.close();
+                            return null;
+                        });
+    }
+
+    private Future<Void> openForThisProcess() {
+        local = new LocalVerticle(PartOptions.protocol(options), services.future());
+        return deploy(local, ThreadingModel.EVENT_LOOP).mapEmpty();
+    }
+
+    /** A transport that needs no connection; null as long as the node has not started. */
+    public LocalTransport localTransport() {
+        LocalVerticle open = local;
+        return open == null ? null : new LocalTransport(open.open());
+    }
+
+    public NodeConsole console() {
+        return console;
+    }
+
+    public Vertx vertx() {
+        return vertx;
+    }
+
+    /**
+     * An event loop for every two processors, all on one port; none without a client port. With
+     * more, entries wait for a processor on their way from one connection to another.
+     */
+    private Future<Void> listenForClients(ProtocolVerticle.Services open) {
+        if (options.clientPort() == NodeOptions.NO_PORT) {
+            return Future.succeededFuture();
+        }
+        Future<Void> listening = releaseClientPort();
+        for (int i = 0; i < listenersPerPort(); i++) {
+            listening = listening.compose(before -> deployListener(open));
+        }
+        return listening.onSuccess(
+                all ->
+                        peers.replicateOn(
+                                listeners.stream().map(ProtocolVerticle::eventLoop).toList()));
+    }
+
+    static int listenersPerPort() {
+        return Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    }
+
+    private Future<Void> deployListener(ProtocolVerticle.Services open) {
+        var listener =
+                new ProtocolVerticle(
+                        PartOptions.protocol(options),
+                        clientPort,
+                        open,
+                        tls.forServer(),
+                        clientConnections,
+                        clockNanos);
+        return listen(listener).onSuccess(id -> listeners.add(listener)).mapEmpty();
+    }
+
+    private Future<String> listen(Deployable listener) {
+        return parts.deploy(
+                outOfMemory.watched(listener),
+                ThreadingModel.EVENT_LOOP,
+                NodeParts.Stage.LISTENERS);
+    }
+
+    private Future<Void> startMetadata() {
+        if (isStopping) {
+            return Future.failedFuture(stoppedEarly());
+        }
+        RaftMetadataOptions raft =
+                MemberOptions.of(options, folders, clientPort, tls)
+                        .addressNew(isAddressNew)
+                        .nanoClock(clockNanos);
+        starting =
+                Future.fromCompletionStage(
+                        RaftMetadata.start(vertx, raft), vertx.getOrCreateContext());
+        return starting.compose(
+                        started -> {
+                            metadata = started;
+                            if (isStopping) {
+                                return Future.failedFuture(stoppedEarly());
+                            }
+                            return Future.fromCompletionStage(
+                                    started.ready(), vertx.getOrCreateContext());
+                        })
+                .compose(member -> awaitFirstHeartbeat())
+                .onSuccess(
+                        live ->
+                                metadata.failure()
+                                        .whenComplete((none, cause) -> tellFailure(cause)));
+    }
+
+    /** A member that was recognised as an old copy joins as a new store when it starts again. */
+    private Future<Void> rejoinIfOutdated(Throwable failed) {
+        return StartFailure.causeOf(failed, OutdatedDirectoryException.class) == null
+                ? Future.failedFuture(failed)
+                : stopMetadata().compose(stopped -> startMetadata());
+    }
+
+    private IllegalStateException stoppedEarly() {
+        return new IllegalStateException(
+                "node " + options.nodeId() + " was stopped before it was ready");
+    }
+
+    public void tellFailure(Throwable cause) {
+        if (cause != null) {
+            OutOfMemory.check(cause);
+            failure.tryFail(cause);
+        }
+    }
+
+    /** Fails when a part of this node has stopped by itself; the node should be stopped then. */
+    public Future<Void> failure() {
+        return failure.future();
+    }
+
+    /** Before its first heartbeat is answered, a node has no lease and does not count as live. */
+    private Future<Void> awaitFirstHeartbeat() {
+        CompletableFuture<Void> stopped = metadata.failure().toCompletableFuture();
+        return Polling.until(
+                vertx, READY_MILLIS_MAX, answered -> lookForHeartbeat(stopped, answered));
+    }
+
+    private void lookForHeartbeat(CompletableFuture<Void> stopped, Promise<Void> answered) {
+        if (stopped.isDone()) {
+            stopped.whenComplete((none, cause) -> answered.tryFail(cause));
+            return;
+        }
+        if (isStopping) {
+            answered.tryFail(stoppedEarly());
+            return;
+        }
+        RaftStatus status = metadata.status();
+        if (metadata.liveNodes().contains(options.nodeId())
+                && status.replicatedIndex().containsKey(options.nodeId())) {
+            answered.tryComplete();
+        }
+    }
+
+    private Future<Void> startRouting() {
+        var routing =
+                new RoutingOptions(
+                        options.rpcTimeoutMillis(),
+                        LEASE_SYNC_MILLIS,
+                        options.monitorMillis(),
+                        options.topicsMax(),
+                        OptionRules.readRule(options.reads()));
+        String peerToken = peerToken();
+        peers =
+                new PeerLinks(
+                        vertx,
+                        new PeerOptions(
+                                peerToken,
+                                PEER_CONNECTIONS_PER_LOOP,
+                                (int) options.rpcTimeoutMillis(),
+                                PEER_CONNECT_MILLIS,
+                                options.frameBytesMax(),
+                                tls::forPeers),
+                        scheduler);
+        var balance =
+                new BalanceOptions(
+                        options.zone(),
+                        options.rebalanceRate(),
+                        options.rebalanceRate() != NodeOptions.DEFAULTS.rebalanceRate());
+        if (balance.needsOperations()) {
+            Upgrades.requireForPlacement(metadata, scheduler);
+        }
+        plane =
+                new DataPlaneWiring(
+                        metadata.holder(),
+                        Upgrades.guard(metadata),
+                        store,
+                        peers,
+                        leasedWrites,
+                        routing,
+                        metadata::liveNodes,
+                        scheduler,
+                        memory,
+                        balance,
+                        () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()));
+        membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane);
+        membership.left().onSuccess(left::tryComplete);
+        return deploy(
+                        new RoutingVerticle(plane.maintenance(), metadata, routing, scheduler),
+                        ThreadingModel.EVENT_LOOP)
+                .mapEmpty();
+    }
+
+    /** Can be computed only with the cluster's id and secret. */
+    private String peerToken() {
+        return PeerToken.of(metadata.view().clusterId(), options.clusterSecret());
+    }
+
+    private NodeReports.Server server() {
+        return new NodeReports.Server(
+                WalrusVersion.current(),
+                metadata.holder().storeId(),
+                options.frameBytesMax(),
+                FrameParser.MARGIN_BYTES,
+                options.kafkaPort() == NodeOptions.NO_PORT ? 0 : memory.recordBytesMax(),
+                Arrays.stream(Verb.values()).map(Verb::name).toList());
+    }
+
+    private Future<Void> openClientPort() {
+        console.serving(plane, scheduler);
+        ReplicaSentence.adviceFor(metadata.view())
+                .ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));
+        var open =
+                new ProtocolVerticle.Services(
+                        plane.dataPlane(),
+                        plane.verbs(),
+                        new NodeReports(
+                                server(),
+                                metadata::view,
+                                metadata::status,
+                                console.openCounts(),
+                                console.status()),
+                        console.queries(),
+                        membership,
+                        security::rules,
+                        peerToken()::equals,
+                        memory);
+        return services.tryComplete(open)
+                ? listenForClients(open)
+                : Future.failedFuture(stoppedEarly());
+    }
+
+    private Future<Void> openKafkaPort() {
+        var node =
+                new KafkaFrontEnd.Node(
+                        metadata.holder(),
+                        plane,
+                        Upgrades.guard(metadata),
+                        metadata::liveNodes,
+                        scheduler,
+                        memory,
+                        leasedWrites,
+                        security::rules,
+                        clientConnections,
+                        metadata::status,
+                        new LogDirectory(
+                                options.directory().toAbsolutePath().toString(),
+                                metadata.holder(),
+                                store));
+        return kafka.open(node, tls, this::listen);
+    }
+
+    /** Completes when the node has left its cluster because it was asked to. */
+    public Future<Void> left() {
+        return left.future();
+    }
+
+    /**
+     * Gives what this node leads to others, so that its end is a pause for writers and not a
+     * failover; at most so long, and whatever comes of it.
+     */
+    public Future<Void> transferLeadership(long millisMax) {
+        if (membership == null) {
+            return Future.succeededFuture();
+        }
+        // A handover stores a topic's cursor too, but there may be no node to hand over to.
+        Future<Void> cursorsStored = storeCursors();
+        return membership
+                .transferLeadership(millisMax)
+                .eventually(() -> cursorsStored)
+                .otherwiseEmpty();
+    }
+
+    /**
+     * Stores the at-least-once cursors, and never fails. A stop does this first, while other nodes
+     * that stop too can still confirm it, and again after the last read.
+     */
+    public Future<Void> storeCursors() {
+        if (plane == null) {
+            return Future.succeededFuture();
+        }
+        CompletableFuture<Void> stored = plane.maintenance().storeCursors().toCompletableFuture();
+        return Future.fromCompletionStage(
+                        stored.orTimeout(CURSORS_MILLIS_MAX, TimeUnit.MILLISECONDS))
+                .otherwiseEmpty();
+    }
+
+    private Future<String> deploy(Deployable verticle, ThreadingModel model) {
+        return parts.deploy(outOfMemory.watched(verticle), model, NodeParts.Stage.SERVICES);
+    }
+
+    /** Stops all that was started, and then fails with the first failure, if any. */
+    public Future<Void> stop() {
+        MemoryAudit.beforeStop(memory);
+        isStopping = true;
+        services.tryFail("the node is stopping");
+        if (plane != null) {
+            plane.maintenance().stopWaiting();
+        }
+        security.stop();
+        outOfMemory.stop();
+        vertx.cancelTimer(diskTimer);
+        return parts.stop(NodeParts.Stage.SERVICES)
+                .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
+                .eventually(this::releaseClientPort)
+                .eventually(kafka::close)
+                .eventually(this::storeCursors)
+                .eventually(this::closePeers)
+                .eventually(this::stopMetadata)
+                .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
+                .andThen(stopped -> scheduler.close());
+    }
+
+    private Future<Void> closePeers() {
+        return peers == null ? Future.succeededFuture() : peers.close();
+    }
+
+    /** A start in progress must be cancelled, or it would go on without end. */
+    private Future<Void> stopMetadata() {
+        return starting.otherwiseEmpty()
+                .compose(
+                        started ->
+                                started == null
+                                        ? Future.succeededFuture()
+                                        : Future.fromCompletionStage(
+                                                started.close(), vertx.getOrCreateContext()));
+    }
+
+    /** Known as soon as the node routes; before, and after its end, nobody is asked. */
+    public Optional<DataPlaneWiring> dataPlane() {
+        return Optional.ofNullable(services.future().succeeded() && !isStopping ? plane : null);
+    }
+
+    Optional<PeerLinks> peers() {
+        return Optional.ofNullable(peers);
+    }
+
+    public int httpPort() {
+        return console.port();
+    }
+
+    public KafkaPort kafka() {
+        return kafka;
+    }
+
+    public NodeMemory memory() {
+        return memory;
+    }
+
+    public ConnectionCounts clientConnections() {
+        return clientConnections;
+    }
+
+    public int clientPort() {
+        return clientPort;
+    }
+
+    public RaftMetadata metadata() {
+        return metadata;
+    }
+
+    public SegmentStore store() {
+        return store;
+    }
+}

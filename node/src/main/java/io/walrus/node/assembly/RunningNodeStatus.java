@@ -1,0 +1,363 @@
+package io.walrus.node.assembly;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
+import io.walrus.metadata.raft.RaftMetadata;
+import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.observe.WalrusVersion;
+import io.walrus.node.observe.health.DiskForecast;
+import io.walrus.node.observe.health.DiskOutlook;
+import io.walrus.node.observe.health.NodeCondition;
+import io.walrus.node.observe.health.SecurityState;
+import io.walrus.node.observe.health.Verdict;
+import io.walrus.node.observe.report.NodeReports;
+import io.walrus.node.observe.status.ConnectionCounts;
+import io.walrus.node.observe.status.HealthCheck;
+import io.walrus.node.observe.status.NodeFacts;
+import io.walrus.node.observe.status.NodeStatus;
+import io.walrus.node.observe.status.RecentReplicaCounts;
+import io.walrus.node.observe.status.ReplicaCounts;
+import io.walrus.node.observe.status.TopicCensus;
+import io.walrus.node.operation.group.GroupReport;
+import io.walrus.node.operation.transaction.TransactionReport;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.segment.compaction.CleanerReport;
+import io.walrus.node.storage.copy.SegmentCopy;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackReport;
+import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.RebalanceReport;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stalls;
+import io.walrus.text.HostPort;
+import io.walrus.wal.RecoveryReport;
+import io.walrus.wal.WalStats;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/** The status of a running node, from its parts; empty values for parts that have not started. */
+final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
+
+    private final NodeOptions options;
+    private final NodeWiring wiring;
+    private final LongSupplier clockNanos;
+    private final RecentReplicaCounts replicaCounts;
+    private final TopicCensus census = new TopicCensus();
+    private final DiskForecast diskForecast = new DiskForecast();
+    private final ConnectionCounts httpConnections = new ConnectionCounts();
+    private final long startedMillis = System.currentTimeMillis();
+    private volatile Optional<HealthCheck> health = Optional.empty();
+
+    RunningNodeStatus(NodeOptions options, NodeWiring wiring, LongSupplier clockNanos) {
+        this.options = options;
+        this.wiring = wiring;
+        this.clockNanos = clockNanos;
+        this.replicaCounts = new RecentReplicaCounts(() -> ReplicaCounts.of(this), clockNanos);
+    }
+
+    @Override
+    public NodeFacts facts() {
+        return new NodeFacts(
+                options.nodeId(),
+                WalrusVersion.current(),
+                wiring.clientPort() > 0
+                        ? HostPort.text(options.clientHost(), wiring.clientPort())
+                        : "none",
+                options.directory().toAbsolutePath().normalize().toString(),
+                options.fsync(),
+                startedMillis);
+    }
+
+    private Optional<RaftMetadata> metadata() {
+        return Optional.ofNullable(wiring.metadata());
+    }
+
+    @Override
+    public ClusterMetadata view() {
+        return metadata().map(RaftMetadata::view).orElse(ClusterMetadata.EMPTY);
+    }
+
+    @Override
+    public RaftStatus raft() {
+        return metadata()
+                .map(RaftMetadata::status)
+                .orElseGet(
+                        () ->
+                                new RaftStatus(
+                                        options.nodeId(),
+                                        "Learner",
+                                        0,
+                                        0,
+                                        0,
+                                        0,
+                                        new TreeSet<>(),
+                                        new TreeSet<>(),
+                                        new TreeMap<>()));
+    }
+
+    @Override
+    public SortedSet<Integer> liveNodes() {
+        return metadata().map(RaftMetadata::liveNodes).orElseGet(TreeSet::new);
+    }
+
+    @Override
+    public ReplicaCounts replicaCounts() {
+        return replicaCounts.get();
+    }
+
+    @Override
+    public List<SegmentCopy> copying() {
+        return wiring.dataPlane().map(DataPlaneWiring::copying).orElse(List.of());
+    }
+
+    @Override
+    public List<Integer> lagging(TopicMetadata topic, SegmentMetadata segment) {
+        return wiring.dataPlane()
+                .map(plane -> plane.lagging(stored(topic).segment(segment.number())))
+                .orElse(List.of());
+    }
+
+    @Override
+    public List<StoredSegment> laggingSegments() {
+        return wiring.dataPlane().map(DataPlaneWiring::laggingSegments).orElse(List.of());
+    }
+
+    @Override
+    public TopicCensus.Counts topicCounts() {
+        return census.count(this);
+    }
+
+    void onChange(ViewChange change) {
+        census.onChange(change);
+        health.ifPresent(check -> check.onChange(change));
+    }
+
+    /** Starts to answer health checks; the node's parts must exist. */
+    void serve(DataPlaneWiring plane, Scheduler scheduler) {
+        var parts =
+                new HealthCheck.Parts(
+                        plane, wiring.store(), wiring.peers().orElseThrow(), memory());
+        // With few topics the check does not queue behind work that a disk may be blocking.
+        Executor worker =
+                task -> {
+                    if (NodeReports.takeLong(view())) {
+                        wiring.vertx().executeBlocking(Executors.callable(task), false);
+                    } else {
+                        task.run();
+                    }
+                };
+        health = Optional.of(new HealthCheck(this, parts, scheduler, worker));
+    }
+
+    @Override
+    public CompletionStage<Verdict> verdict() {
+        return health.filter(check -> isServing())
+                .map(HealthCheck::verdict)
+                .orElseGet(() -> CompletableFuture.completedStage(Verdict.notServing(id())));
+    }
+
+    @Override
+    public CompletionStage<Optional<String>> catchUp() {
+        return health.map(HealthCheck::catchUp)
+                .orElseGet(() -> CompletableFuture.completedStage(Optional.of("it is starting")));
+    }
+
+    @Override
+    public CompletionStage<NodeCondition> condition() {
+        return health.orElseThrow().condition();
+    }
+
+    @Override
+    public int id() {
+        return options.nodeId();
+    }
+
+    @Override
+    public int metadataLeader() {
+        return raft().leader();
+    }
+
+    @Override
+    public Map<Integer, Integer> featureLevels() {
+        return raft().featureLevels();
+    }
+
+    @Override
+    public boolean hasLease() {
+        return leaseNanosLeft() > 0;
+    }
+
+    @Override
+    public List<Stalls.Stall> stalls() {
+        return wiring.dataPlane().map(DataPlaneWiring::stalls).orElse(List.of());
+    }
+
+    @Override
+    public Map<String, Object> conditions() {
+        return wiring.dataPlane().map(plane -> plane.survey().report()).orElse(Map.of());
+    }
+
+    @Override
+    public RebalanceReport rebalancing() {
+        return wiring.dataPlane().map(DataPlaneWiring::rebalancing).orElse(RebalanceReport.IDLE);
+    }
+
+    @Override
+    public PackReport packing() {
+        return wiring.dataPlane()
+                .map(DataPlaneWiring::packing)
+                .orElseGet(NodeStatus.super::packing);
+    }
+
+    @Override
+    public CleanerReport compaction() {
+        return wiring.dataPlane()
+                .map(plane -> plane.cleaner().report())
+                .orElseGet(NodeStatus.super::compaction);
+    }
+
+    @Override
+    public List<TransactionReport> transactions() {
+        return wiring.dataPlane()
+                .map(plane -> plane.transactions().coordinatedHere())
+                .orElse(List.of());
+    }
+
+    @Override
+    public Map<Integer, DiskUsage> disks() {
+        return wiring.dataPlane().map(plane -> plane.survey().disks()).orElse(Map.of());
+    }
+
+    @Override
+    public long clockSkewMillis() {
+        return wiring.dataPlane().map(plane -> plane.survey().clock().skewMillis()).orElse(0L);
+    }
+
+    @Override
+    public long leaseNanosLeft() {
+        return metadata().map(m -> m.leaseDeadlineNanos() - clockNanos.getAsLong()).orElse(0L);
+    }
+
+    @Override
+    public boolean isServing() {
+        return wiring.dataPlane().isPresent();
+    }
+
+    @Override
+    public WalStats log() {
+        return wiring.store().stats();
+    }
+
+    @Override
+    public RecoveryReport recovery() {
+        return wiring.store().recovery();
+    }
+
+    @Override
+    public DiskSpace disk() {
+        try {
+            FileStore disk = Files.getFileStore(options.directory());
+            return new DiskSpace(disk.getUsableSpace(), disk.getTotalSpace());
+        } catch (IOException unknown) {
+            throw new UncheckedIOException(unknown);
+        }
+    }
+
+    /** Looks at the disk, which may block. */
+    void sampleDisk() {
+        diskForecast.add(
+                TimeUnit.NANOSECONDS.toMillis(clockNanos.getAsLong()),
+                disk().free(),
+                log().bytesOnDisk());
+    }
+
+    @Override
+    public Optional<DiskOutlook> diskOutlook() {
+        return diskForecast.outlook();
+    }
+
+    @Override
+    public SecurityState security() {
+        return wiring.security().state();
+    }
+
+    @Override
+    public NodeMemory memory() {
+        return wiring.memory();
+    }
+
+    @Override
+    public ConnectionCounts clientConnections() {
+        return wiring.clientConnections();
+    }
+
+    @Override
+    public ConnectionCounts httpConnections() {
+        return httpConnections;
+    }
+
+    @Override
+    public long forwardedEntries() {
+        return wiring.peers().map(PeerLinks::forwardedEntries).orElse(0L);
+    }
+
+    @Override
+    public long forwardedQuestions() {
+        return wiring.peers().map(PeerLinks::forwardedQuestions).orElse(0L);
+    }
+
+    @Override
+    public OptionalLong readableCount(TopicMetadata topic, SegmentMetadata segment) {
+        return segment.leaderNode() == options.nodeId()
+                ? OptionalLong.of(
+                        wiring.store()
+                                .reads()
+                                .readableCount(stored(topic).segment(segment.number())))
+                : OptionalLong.empty();
+    }
+
+    @Override
+    public CompletionStage<CursorPosition> cursor(TopicMetadata topic) {
+        return wiring.store().cursors().position(stored(topic));
+    }
+
+    @Override
+    public CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata topic) {
+        return wiring.dataPlane()
+                .map(plane -> plane.namedCursors(topic).toCompletionStage())
+                .orElseGet(() -> NodeStatus.super.namedCursors(topic));
+    }
+
+    @Override
+    public CompletionStage<List<GroupReport>> groups() {
+        return wiring.dataPlane()
+                .map(plane -> plane.groups().reports())
+                .orElseGet(() -> CompletableFuture.completedStage(List.of()));
+    }
+
+    private static StoredTopic stored(TopicMetadata topic) {
+        return new StoredTopic(topic.name(), topic.id());
+    }
+}

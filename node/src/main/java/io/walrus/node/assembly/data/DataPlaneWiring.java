@@ -1,0 +1,600 @@
+package io.walrus.node.assembly.data;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicKind;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TransactionCheckpoint;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.adapter.verb.EntryProbe;
+import io.walrus.node.adapter.verb.LongPolls;
+import io.walrus.node.adapter.verb.Losses;
+import io.walrus.node.adapter.verb.NativeVerbs;
+import io.walrus.node.adapter.verb.Previews;
+import io.walrus.node.adapter.verb.ReplyMemory;
+import io.walrus.node.adapter.verb.RequestHandlers;
+import io.walrus.node.adapter.verb.TransactionHandlers;
+import io.walrus.node.assembly.maintenance.CursorRepair;
+import io.walrus.node.assembly.maintenance.Maintenance;
+import io.walrus.node.operation.append.AppendRouter;
+import io.walrus.node.operation.append.PartitionTransactions;
+import io.walrus.node.operation.backup.BackupPauses;
+import io.walrus.node.operation.coordinator.CoordinatorRuntime;
+import io.walrus.node.operation.cursor.Delegations;
+import io.walrus.node.operation.cursor.SharedCursors;
+import io.walrus.node.operation.group.Groups;
+import io.walrus.node.operation.kafkagroup.CommittedOffsets;
+import io.walrus.node.operation.read.EntryCounter;
+import io.walrus.node.operation.read.SegmentReader;
+import io.walrus.node.operation.read.TopicReads;
+import io.walrus.node.operation.topic.TopicChanges;
+import io.walrus.node.operation.transaction.Transactions;
+import io.walrus.node.operation.transaction.participant.Participants;
+import io.walrus.node.operation.wait.Waiters;
+import io.walrus.node.operation.wait.Watches;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.FailingRequests;
+import io.walrus.node.plane.ReaderPositions;
+import io.walrus.node.routing.RoutedDataPlane;
+import io.walrus.node.routing.Router;
+import io.walrus.node.routing.RoutingOptions;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.segment.Drain;
+import io.walrus.node.segment.LeadershipTransfer;
+import io.walrus.node.segment.RemovedSegments;
+import io.walrus.node.segment.Rollover;
+import io.walrus.node.segment.SegmentOpener;
+import io.walrus.node.segment.SegmentReconciler;
+import io.walrus.node.segment.compaction.Cleaner;
+import io.walrus.node.segment.compaction.CleanerNode;
+import io.walrus.node.segment.compaction.CleanerOptions;
+import io.walrus.node.segment.replica.AppendLoad;
+import io.walrus.node.segment.replica.BalanceOptions;
+import io.walrus.node.segment.replica.Rebalancer;
+import io.walrus.node.segment.replica.ReplicaMonitor;
+import io.walrus.node.segment.replica.Replication;
+import io.walrus.node.segment.replica.SegmentPacker;
+import io.walrus.node.segment.replica.UnreplicatedSegments;
+import io.walrus.node.segment.retention.NodeSurvey;
+import io.walrus.node.segment.retention.Readers;
+import io.walrus.node.segment.retention.RetentionMonitor;
+import io.walrus.node.segment.retention.SegmentRemoval;
+import io.walrus.node.segment.retention.TopicSizes;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.copy.SegmentCopy;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.PackReport;
+import io.walrus.node.storage.write.WriteGate;
+import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.RebalanceReport;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stalls;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Creates and connects everything between a node's connections and its store. Requests enter
+ * through {@link #dataPlane} and {@link #verbs}, and time and metadata changes through {@link
+ * #maintenance}. The other methods serve operators. Any thread may call; nothing blocks.
+ */
+public final class DataPlaneWiring {
+
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final Stalls stalls;
+
+    private final Replication replication;
+    private final Rollover rollover;
+    private final LeadershipTransfer transfer;
+    private final Drain drain;
+    private final CoordinatorRuntime coordinators;
+    private final Groups groups;
+    private final Transactions transactions;
+    private final PartitionTransactions partitionTransactions;
+    private final CommittedOffsets committedOffsets;
+    private final NodeSurvey survey;
+    private final Rebalancer rebalancer;
+    private final SegmentPacker packer;
+    private final Cleaner cleaner;
+    private final RequestHandlers handlers;
+    private final Router router;
+    private final DataPlane dataPlane;
+    private final NativeVerbs verbs;
+    private final Losses losses;
+    private final TopicReads topicReads;
+    private final Waiters waiters;
+    private final Watches watches;
+    private final Maintenance maintenance;
+
+    /** Creates a data plane that has no zone and does not rebalance. */
+    public DataPlaneWiring(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            PeerLinks peers,
+            WriteGate gate,
+            RoutingOptions options,
+            Supplier<Set<Integer>> liveNodes,
+            Scheduler scheduler,
+            NodeMemory memory) {
+        this(
+                self,
+                metadata,
+                store,
+                peers,
+                gate,
+                options,
+                liveNodes,
+                scheduler,
+                memory,
+                BalanceOptions.OFF,
+                () -> new DiskUsage(0, 0, 0));
+    }
+
+    /** Creates a data plane with the default limits of compaction. */
+    public DataPlaneWiring(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            PeerLinks peers,
+            WriteGate gate,
+            RoutingOptions options,
+            Supplier<Set<Integer>> liveNodes,
+            Scheduler scheduler,
+            NodeMemory memory,
+            BalanceOptions balance,
+            Supplier<DiskUsage> disk) {
+        this(
+                self,
+                metadata,
+                store,
+                peers,
+                gate,
+                options,
+                liveNodes,
+                scheduler,
+                memory,
+                balance,
+                disk,
+                CleanerOptions.DEFAULTS);
+    }
+
+    /**
+     * @param self this node's identity in leases and seals
+     * @param gate says whether this node holds the lease of a segment
+     * @param liveNodes the nodes that may be given a segment
+     * @param disk measures this node's disk; it may block
+     */
+    public DataPlaneWiring(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            PeerLinks peers,
+            WriteGate gate,
+            RoutingOptions options,
+            Supplier<Set<Integer>> liveNodes,
+            Scheduler scheduler,
+            NodeMemory memory,
+            BalanceOptions balance,
+            Supplier<DiskUsage> disk,
+            CleanerOptions cleaning) {
+        this.metadata = metadata;
+        this.store = store;
+        this.stalls = new Stalls(scheduler);
+        this.waiters = new Waiters(scheduler);
+        LongSupplier clockNanos = scheduler::nanoTime;
+
+        var reads = new SegmentReader(self, metadata, store, peers);
+        var participants = new Participants(metadata, this::transactions, scheduler);
+        var appends =
+                new AppendRouter(
+                        self, metadata, store, peers, waiters, reads, participants, clockNanos);
+        this.partitionTransactions = appends.transactions();
+        var changes = new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler);
+        this.router =
+                new Router(
+                        metadata, appends, request -> handlers().run(request), options, scheduler);
+        this.topicReads = new TopicReads(reads);
+        var counter = new EntryCounter(topicReads, scheduler);
+        this.dataPlane = new RoutedDataPlane(router, metadata, changes.admin(), counter);
+        this.losses = new Losses(metadata);
+
+        this.replication =
+                new Replication(
+                        self,
+                        metadata,
+                        store,
+                        peers,
+                        liveNodes,
+                        scheduler,
+                        stalls,
+                        memory.budget(NodeMemory.Use.REPLICATION));
+        var cursors = new SharedCursors(metadata, replication, gate, topicReads, options.reads());
+        this.rollover =
+                new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
+        this.transfer =
+                new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
+        var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, store.writers());
+        this.coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
+        this.transactions =
+                new Transactions(
+                        router,
+                        dataPlane,
+                        metadata,
+                        coordinators,
+                        scheduler,
+                        store.clock()::latestMillis);
+        this.committedOffsets =
+                new CommittedOffsets(
+                        coordinators, self.nodeId(), metadata, liveNodes, participants);
+        participants.register(TopicKind.KAFKA_OFFSETS, committedOffsets);
+        this.groups =
+                new Groups(
+                        coordinators,
+                        participants,
+                        metadata,
+                        groupNode,
+                        memory.budget(NodeMemory.Use.READ_AHEAD),
+                        Runtime.getRuntime().maxMemory() / 4,
+                        scheduler,
+                        store.clock()::latestMillis);
+
+        var sizes = new TopicSizes(self, metadata, store, peers);
+        var positions = new ReaderPositions(dataPlane, metadata);
+        var readers =
+                new Readers(
+                        cursors::position,
+                        positions::ofGroups,
+                        positions::ofKafkaGroups,
+                        topicReads::skipHoles);
+        this.survey =
+                new NodeSurvey(
+                        self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
+        this.drain = new Drain(metadata, store, transfer, survey::liveOthers, clockNanos);
+        this.rebalancer =
+                new Rebalancer(
+                        self,
+                        metadata,
+                        store,
+                        replication,
+                        rollover,
+                        liveNodes,
+                        survey::disks,
+                        scheduler,
+                        balance);
+        store.packed().chargeTo(memory.budget(NodeMemory.Use.READ_AHEAD));
+        var load = new AppendLoad(scheduler, store::appendedBytes);
+        this.packer =
+                new SegmentPacker(
+                        self,
+                        metadata,
+                        store,
+                        scheduler,
+                        memory.budget(NodeMemory.Use.READ_AHEAD),
+                        load);
+        var removal = new SegmentRemoval(metadata, appends::saveProducersBefore, scheduler);
+        var retention =
+                new RetentionMonitor(
+                        self, metadata, sizes, readers, rollover, removal, survey, scheduler);
+
+        this.cleaner =
+                new Cleaner(
+                        new CleanerNode(
+                                self,
+                                metadata,
+                                store,
+                                reads,
+                                replication,
+                                survey,
+                                liveNodes,
+                                sizes::of,
+                                new Readers(
+                                        positions::ofSharedCursor,
+                                        positions::ofGroups,
+                                        positions::ofKafkaGroups,
+                                        topicReads::skipHoles),
+                                positions::placesInUse,
+                                appends::checkpointProducers,
+                                load,
+                                memory.budget(NodeMemory.Use.READ_AHEAD),
+                                scheduler),
+                        cleaning);
+
+        this.watches =
+                new Watches(
+                        self.nodeId(),
+                        metadata,
+                        peers,
+                        scheduler,
+                        waiters,
+                        (wait, ended) -> handlers().longPolls().serveWatch(wait, ended));
+
+        var longPolls =
+                new LongPolls(
+                        new EntryProbe(self, metadata, store, peers, cursors, watches, topicReads),
+                        metadata,
+                        rollover,
+                        groups,
+                        router.failing(),
+                        waiters,
+                        scheduler);
+        this.handlers =
+                new RequestHandlers(
+                        self,
+                        metadata,
+                        store,
+                        peers,
+                        reads,
+                        counter,
+                        cursors,
+                        new Delegations(
+                                metadata,
+                                router,
+                                dataPlane,
+                                coordinators,
+                                scheduler,
+                                store.syncsEachAppend()),
+                        rollover,
+                        changes,
+                        waiters,
+                        longPolls,
+                        watches,
+                        groups,
+                        committedOffsets,
+                        replication.requests(),
+                        sizes,
+                        retention,
+                        new Previews(metadata, router, dataPlane, cleaner::preview, scheduler),
+                        new BackupPauses(
+                                self, metadata, peers, cleaner::pause, transactions::pauseCommits),
+                        partitionTransactions,
+                        new TransactionHandlers(
+                                transactions,
+                                participants,
+                                partitionTransactions,
+                                dataPlane,
+                                scheduler),
+                        new ReplyMemory(memory),
+                        clockNanos);
+
+        this.verbs = new NativeVerbs(router, dataPlane, metadata, changes, handlers, losses, store);
+
+        var replicaMonitor =
+                new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
+        var reconciler = new SegmentReconciler(self, store, rollover, replication, clockNanos);
+        store.writers()
+                .onDemand(
+                        new SegmentOpener(
+                                self,
+                                metadata,
+                                store,
+                                rollover,
+                                replication,
+                                reconciler,
+                                topic -> waiters.isAwaited(Waiters.Event.RECOVERY, topic)));
+        this.maintenance =
+                new Maintenance(
+                        metadata,
+                        peers,
+                        stalls,
+                        new Maintenance.Segments(
+                                reconciler,
+                                rollover,
+                                transfer,
+                                drain,
+                                new RemovedSegments(store, replication, clockNanos),
+                                retention,
+                                cleaner),
+                        new Maintenance.Copies(
+                                replication,
+                                replicaMonitor,
+                                new UnreplicatedSegments(self, metadata, store, rollover),
+                                new CursorRepair(metadata, store.cursors(), dataPlane),
+                                rebalancer,
+                                packer),
+                        new Maintenance.Requests(
+                                appends, waiters, cursors, groups, coordinators, participants));
+
+        store.whenDamaged(replicaMonitor::onDamage);
+        store.reads().agreedCount(this::countOf);
+        store.reads().checkpoints(this::checkpointOf);
+        store.writers()
+                .whenAcked(
+                        topic -> {
+                            waiters.signal(Waiters.Event.ENTRIES, topic.name());
+                            retention.onAppended(topic.name());
+                        });
+    }
+
+    public DataPlane dataPlane() {
+        return dataPlane;
+    }
+
+    public Transactions transactions() {
+        return transactions;
+    }
+
+    /** The transactions in the partitions that this node leads. */
+    public PartitionTransactions partitionTransactions() {
+        return partitionTransactions;
+    }
+
+    /** Returns the named cursors of a partition, with their latest commits. */
+    public Future<Map<String, CursorPosition>> namedCursors(TopicMetadata partition) {
+        return handlers.namedCursors().positions(partition);
+    }
+
+    public NativeVerbs verbs() {
+        return verbs;
+    }
+
+    /** Gives up missing segments. */
+    public Losses losses() {
+        return losses;
+    }
+
+    /** The partitions on which the requests of this node's clients keep failing. */
+    public FailingRequests failingRequests() {
+        return router.failing();
+    }
+
+    public Router router() {
+        return router;
+    }
+
+    public TopicReads reads() {
+        return topicReads;
+    }
+
+    public Waiters waiters() {
+        return waiters;
+    }
+
+    public Watches watches() {
+        return watches;
+    }
+
+    public Maintenance maintenance() {
+        return maintenance;
+    }
+
+    /** What this node knows about the clocks and disks of the cluster. */
+    public NodeSurvey survey() {
+        return survey;
+    }
+
+    /** This node's progress in rebalancing. */
+    public RebalanceReport rebalancing() {
+        return rebalancer.report();
+    }
+
+    /** What this node has compressed. */
+    public PackReport packing() {
+        return packer.report();
+    }
+
+    /** Compacts the partitions that fall to this node. */
+    public Cleaner cleaner() {
+        return cleaner;
+    }
+
+    public CoordinatorRuntime coordinators() {
+        return coordinators;
+    }
+
+    /** The groups whose coordinator this node is. */
+    public Groups groups() {
+        return groups;
+    }
+
+    public ClusterClock clock() {
+        return store.clock();
+    }
+
+    /** The state of the Kafka groups that this node coordinates. */
+    public CommittedOffsets committedOffsets() {
+        return committedOffsets;
+    }
+
+    /** Seals a segment that this node leads and gives its topic the next one. */
+    public CompletionStage<Void> rollOver(StoredSegment segment) {
+        return rollover.start(segment);
+    }
+
+    /**
+     * Moves the leadership of all topics to other nodes, including topics that this node becomes
+     * leader of meanwhile; completes when it leads none, or when no other node can take over.
+     * Writers see a pause, as at any rollover.
+     */
+    public CompletionStage<Void> transferLeadership() {
+        return transfer.begin();
+    }
+
+    /** Keeps new segments away from this node; see {@link Drain#request}. */
+    public CompletionStage<Void> drain() {
+        return drain.request();
+    }
+
+    /** Ends {@link #drain} and {@link #transferLeadership}, unless this node cannot write. */
+    public CompletionStage<Void> undrain() {
+        return drain.undo();
+    }
+
+    /** Whether this node leads no open segment, by its current metadata. */
+    public boolean leadsNothing() {
+        return transfer.ledHere(metadata.view()).isEmpty();
+    }
+
+    /** Starts or resumes copying the segments that other nodes need before this one may leave. */
+    public CompletionStage<Void> copyToOthers() {
+        return replication.copyToOthers();
+    }
+
+    /** How many segments have to be copied before this node may leave. */
+    public long segmentsToCopy() {
+        return replication.toCopy();
+    }
+
+    /** The segments that are being copied to this node. */
+    public List<SegmentCopy> copying() {
+        return replication.copying();
+    }
+
+    /** The followers that lag in an open segment; empty unless this node leads it. */
+    public List<Integer> lagging(StoredSegment segment) {
+        return replication.lagging(segment);
+    }
+
+    /** The open segments of this node in which a follower lags. */
+    public List<StoredSegment> laggingSegments() {
+        return replication.laggingSegments();
+    }
+
+    /** This node's seals, copies and rollovers that make no progress, longest first. */
+    public List<Stalls.Stall> stalls() {
+        return stalls.stalled();
+    }
+
+    /** Whether a segment that this node holds has no readable entries. */
+    public boolean isEmpty(TopicMetadata topic, SegmentMetadata segment) {
+        return store.reads().readableCount(StoredSegment.of(topic, segment.number())) == 0;
+    }
+
+    /** The handlers are created last, because groups send their own requests through the router. */
+    private RequestHandlers handlers() {
+        return handlers;
+    }
+
+    /** The count of a given-up segment says nothing about the copy of a store that has returned. */
+    private OptionalLong countOf(StoredSegment segment) {
+        return segment.knownIn(metadata.view())
+                .filter(known -> !known.isGivenUp())
+                .map(SegmentMetadata::count)
+                .orElse(OptionalLong.empty());
+    }
+
+    private boolean isWritable(SegmentId segment) {
+        return StoredSegment.find(metadata.view(), segment)
+                .filter(store.writers()::isWritable)
+                .isPresent();
+    }
+
+    private Optional<TransactionCheckpoint> checkpointOf(StoredSegment segment) {
+        ClusterMetadata view = metadata.view();
+        return segment.knownIn(view)
+                .flatMap(known -> segment.topic().knownIn(view))
+                .flatMap(TopicMetadata::transactions);
+    }
+}

@@ -1,0 +1,36 @@
+package io.walrus.node.assembly.membership;
+
+import io.vertx.core.Future;
+import io.walrus.protocol.Reply;
+
+/**
+ * What a client may ask of the node as a member of its cluster.
+ *
+ * <p>Called on event loops; nothing blocks. The futures always succeed, with the reply, on any
+ * thread.
+ */
+public interface MembershipChanges {
+
+    /** Moves the leadership of all topics to other nodes; this one gets no new ones. */
+    Future<Reply> drain();
+
+    /** Lets the node lead topics again. */
+    Future<Reply> undrain();
+
+    /**
+     * Drains the node, leaves the cluster, and stops the node soon after the reply.
+     *
+     * @param force also if it holds entries that nobody else has
+     */
+    Future<Reply> leave(boolean force);
+
+    /**
+     * Has the cluster forget another node, which is gone for good; refused while that one is alive.
+     *
+     * @param force also if it alone held entries
+     */
+    Future<Reply> remove(int node, boolean force);
+
+    /** Raises the cluster's feature level, which then admits no member that lacks it. */
+    Future<Reply> upgrade(int level);
+}

@@ -1,0 +1,83 @@
+package io.walrus.node.command.doctor;
+
+import io.walrus.node.storage.packed.ZstdLibrary;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.LongSupplier;
+
+/** Runs the checks of {@code walrus doctor}, and collects their findings in that order. */
+public final class DoctorReport {
+
+    private static final String SETTINGS = "config";
+
+    private final List<Finding> findings = new ArrayList<>();
+
+    /** Adds a warning about the node's settings. */
+    public void warning(String text) {
+        findings.add(Finding.note(SETTINGS, text));
+    }
+
+    /**
+     * Adds the reasons why the node cannot start with its settings, or says that there are none.
+     */
+    public void checkSettings(List<String> problems) {
+        problems.forEach(problem -> findings.add(Finding.hurts(SETTINGS, problem)));
+        if (problems.isEmpty()) {
+            findings.add(Finding.ok(SETTINGS, "the settings are valid"));
+        }
+    }
+
+    /** Checks Java, the memory and the limit on open files. */
+    public void checkMachine() {
+        findings.addAll(MachineCheck.check());
+    }
+
+    /**
+     * Checks that a port is free, unless it is disabled or will be chosen at the start.
+     *
+     * @param purpose the prefix of the port's flags
+     */
+    public void checkPort(String purpose, String host, int port) {
+        if (port > 0) {
+            findings.add(PortCheck.check(purpose, host, port));
+        }
+    }
+
+    /** Checks the disk of a data directory, with write tests of the given length. */
+    public void checkDisk(Path dataDir, int millis, LongSupplier nanoClock) throws IOException {
+        Path existing = DiskCheck.existing(dataDir);
+        findings.addAll(DiskCheck.check(existing));
+        findings.add(StorageCheck.check());
+        findings.add(StorageCheck.zstd(ZstdLibrary.isUsable()));
+        DiskCheck.growth(dataDir, System.currentTimeMillis()).ifPresent(findings::add);
+        findings.addAll(SyncCheck.check(existing, millis, nanoClock));
+    }
+
+    /** Returns the number of findings that would cost data, speed or a start. */
+    public long seriousProblems() {
+        return findings.stream().filter(one -> one.verdict() == Finding.Verdict.HURTS).count();
+    }
+
+    /** Returns a line for each finding, and a summary. */
+    public List<String> lines() {
+        var lines = new ArrayList<String>();
+        for (Finding finding : findings) {
+            lines.add(
+                    "%-6s %-7s %s"
+                            .formatted(
+                                    finding.verdict().name().toLowerCase(Locale.ROOT),
+                                    finding.subject(),
+                                    finding.text()));
+        }
+        long serious = seriousProblems();
+        lines.add(
+                "%s serious %s found."
+                        .formatted(
+                                serious == 0 ? "No" : serious,
+                                serious == 1 ? "problem" : "problems"));
+        return lines;
+    }
+}

@@ -1,0 +1,42 @@
+package io.walrus.node.observe.health;
+
+import io.walrus.protocol.HealthCode;
+import java.util.regex.Pattern;
+
+/**
+ * One reason for which a cluster is not healthy.
+ *
+ * @param node the node that it is about; 0 for the whole cluster
+ * @param count the number of affected partitions, segments or files; otherwise 1
+ * @param topic the stored name of the partition that the detail is about; empty if there is none
+ * @param detail the cause, or one example; may be empty
+ */
+public record HealthReason(HealthCode code, int node, long count, String topic, String detail) {
+
+    private static final Pattern COUNTED = Pattern.compile("\\{N (\\w+)}");
+
+    public static HealthReason of(HealthCode code, int node) {
+        return of(code, node, "");
+    }
+
+    static HealthReason of(HealthCode code, int node, String detail) {
+        return new HealthReason(code, node, 1, "", detail);
+    }
+
+    /** For a client that may not know of the topic. */
+    HealthReason withoutDetail() {
+        return new HealthReason(code, node, count, "", "");
+    }
+
+    /** Says what is wrong and what to do, in two sentences. */
+    public String message() {
+        String example =
+                detail.isEmpty() ? "" : (count > 1 ? " (for example, " : " (") + detail + ")";
+        return filled(code.problem()) + example + ". " + filled(code.advice()) + ".";
+    }
+
+    private String filled(String template) {
+        return COUNTED.matcher(template.replace("{node}", Integer.toString(node)))
+                .replaceAll(count + (count == 1 ? " $1" : " $1s"));
+    }
+}

@@ -1,0 +1,119 @@
+package io.walrus.node.observe.health;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.engine.WriteFault;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Stalls;
+import io.walrus.node.task.TopicFailure;
+import io.walrus.protocol.HealthCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Collects the faults that a node's parts have recorded. It touches neither disk nor network. */
+public final class LocalFaults {
+
+    private LocalFaults() {}
+
+    public static List<HealthReason> of(
+            int node, ClusterMetadata view, DataPlaneWiring plane, SegmentStore store) {
+        List<HealthReason> faults = new ArrayList<>(ofStalls(node, plane.stalls()));
+        store.writeFault().ifPresent(fault -> faults.add(HealthReason.of(codeOf(fault), node)));
+        List<TopicFailure> loads = plane.coordinators().failedLoads();
+        List<TopicFailure> damage = damage(node, view, store).toList();
+        add(faults, HealthCode.GROUP_STATE_LOST, node, only(loads, true));
+        add(faults, HealthCode.GROUP_NOT_LOADED, node, only(loads, false));
+        add(faults, HealthCode.ENTRIES_UNREADABLE, node, only(damage, true));
+        add(faults, HealthCode.REPLICAS_DAMAGED, node, only(damage, false));
+        add(faults, HealthCode.REQUESTS_FAILING, node, plane.failingRequests().stuck());
+        add(faults, HealthCode.COMPACTION_STALLED, node, named(plane.cleaner().stuck()));
+        return faults;
+    }
+
+    private static List<TopicFailure> named(List<TopicFailure> failures) {
+        return failures.stream()
+                .map(one -> new TopicFailure(one.topic(), one.topic() + ": " + one.cause(), false))
+                .toList();
+    }
+
+    private static HealthCode codeOf(WriteFault fault) {
+        return switch (fault) {
+            case LOG_FAILED -> HealthCode.LOG_FAILED;
+            case DISK_FULL -> HealthCode.DISK_FULL;
+            case DISK_HANGS -> HealthCode.DISK_HANGS;
+        };
+    }
+
+    /** A stalled copy blocks no client, unlike a stalled seal or rollover. */
+    static List<HealthReason> ofStalls(int node, List<Stalls.Stall> stalls) {
+        return stalls.stream()
+                .collect(Collectors.partitioningBy(stall -> stall.kind() == Stalls.Kind.COPY))
+                .values()
+                .stream()
+                .filter(kind -> !kind.isEmpty())
+                .map(kind -> reasonOf(node, kind.get(0), kind.size()))
+                .toList();
+    }
+
+    private static HealthReason reasonOf(int node, Stalls.Stall longest, int count) {
+        return new HealthReason(
+                longest.kind() == Stalls.Kind.COPY
+                        ? HealthCode.COPY_STALLED
+                        : HealthCode.SEAL_STALLED,
+                node,
+                count,
+                longest.topic(),
+                "segment %d of %s has made no progress for %d s: %s"
+                        .formatted(
+                                longest.segment(),
+                                longest.topic(),
+                                longest.millis() / 1_000,
+                                longest.cause()));
+    }
+
+    private static Stream<TopicFailure> damage(int node, ClusterMetadata view, SegmentStore store) {
+        return Stream.concat(
+                store.replicas().damaged().stream()
+                        .flatMap(segment -> damageTo(segment, node, view).stream()),
+                store.cursors().damaged().stream()
+                        .filter(topic -> topic.isIn(view))
+                        .map(
+                                topic ->
+                                        new TopicFailure(
+                                                topic.name(),
+                                                "the shared cursor of " + topic,
+                                                false)));
+    }
+
+    /** Damage to a copy that the cluster does not count on is harmless. */
+    private static Optional<TopicFailure> damageTo(
+            StoredSegment segment, int node, ClusterMetadata view) {
+        return segment.knownIn(view)
+                .filter(known -> !known.isSealedEmpty())
+                .map(known -> known.holders(view))
+                .filter(holders -> holders.contains(node))
+                .map(
+                        holders ->
+                                new TopicFailure(
+                                        segment.topic().name(),
+                                        segment.toString(),
+                                        holders.size() == 1));
+    }
+
+    private static List<TopicFailure> only(List<TopicFailure> failures, boolean isFinal) {
+        return failures.stream().filter(failure -> failure.isFinal() == isFinal).toList();
+    }
+
+    /** Adds one reason for all the failures, with the first as its example. */
+    private static void add(
+            List<HealthReason> faults, HealthCode code, int node, List<TopicFailure> failures) {
+        if (!failures.isEmpty()) {
+            TopicFailure first = failures.get(0);
+            faults.add(new HealthReason(code, node, failures.size(), first.topic(), first.cause()));
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package io.walrus.node.observe.health;
+
+import io.walrus.protocol.HealthCode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The state of a node's certificate and tokens.
+ *
+ * @param untilExpiry the time left for the certificate in use and its issuers; empty without TLS
+ * @param invalidCertificate why the certificate in use is not valid now
+ * @param tlsProblem why the TLS files on disk are not the ones in use
+ * @param tokensProblem the same for the tokens file
+ */
+public record SecurityState(
+        Optional<Duration> untilExpiry,
+        Optional<String> invalidCertificate,
+        Optional<String> tlsProblem,
+        Optional<String> tokensProblem) {
+
+    /** The state of a node without TLS or tokens. */
+    public static final SecurityState NONE =
+            new SecurityState(
+                    Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+
+    public List<HealthReason> faults(int node) {
+        return Stream.of(
+                        invalidCertificate.map(
+                                why -> HealthReason.of(HealthCode.CERTIFICATE_INVALID, node, why)),
+                        tlsProblem.map(
+                                why -> HealthReason.of(HealthCode.TLS_NOT_RELOADED, node, why)),
+                        tokensProblem.map(
+                                why -> HealthReason.of(HealthCode.TOKENS_NOT_RELOADED, node, why)))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+}

@@ -1,0 +1,180 @@
+package io.walrus.node.observe.health;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.observe.ClientTopics;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * The cluster's feature level, and how far {@code walrus cluster upgrade} can raise it. None of
+ * this affects the verdict.
+ *
+ * @param supported the highest level that each member supports; 0 if it is not known
+ * @param waiting the background work that needs a higher level
+ * @param awaitingOptIn the topics whose policy {@code compact} an operator has yet to confirm
+ */
+public record UpgradeStatus(
+        int current,
+        SortedMap<Integer, Integer> supported,
+        List<String> waiting,
+        List<String> awaitingOptIn) {
+
+    /** The status according to a node that is not serving. */
+    static final UpgradeStatus UNKNOWN =
+            new UpgradeStatus(0, Collections.emptySortedMap(), List.of(), List.of());
+
+    private static final int NAMED_TOPICS_MAX = 20;
+    private static final long NOTABLE_SEGMENT_BYTES = 1 << 20;
+
+    private record Level(int number, String release, String enables) {}
+
+    private static final List<Level> LEVELS =
+            List.of(
+                    new Level(2, "ee2936d", "address changes"),
+                    new Level(FeatureLevel.REPLICAS, "ee2936d", "more than one replica"),
+                    new Level(FeatureLevel.GROUPS, "ee2936d", "retention and groups"),
+                    new Level(
+                            FeatureLevel.SIZES,
+                            "0.2.0",
+                            "recorded segment sizes, and lost segments that a returning node restores"),
+                    new Level(
+                            FeatureLevel.RECORDS,
+                            "0.2.0",
+                            "records, partitions, trimming and Kafka clients"),
+                    new Level(
+                            FeatureLevel.BATCHES,
+                            "0.2.0",
+                            "faster failovers and shared files for many topics"),
+                    new Level(
+                            FeatureLevel.OPERATIONS,
+                            "0.2.0",
+                            "rebalancing, zones, avoiding full disks, group moves and restores"),
+                    new Level(
+                            FeatureLevel.RECOVERY,
+                            "0.3.0",
+                            "compression, compaction, transactions, accepting losses, restoring single topics, and Kafka group configs"),
+                    new Level(
+                            FeatureLevel.SAFEGUARDS,
+                            "0.4.0",
+                            "exact detection of transactions that have lost a part, removing read segments that end in a marker, and a separate pause for each backup"));
+
+    static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
+        var supported = new TreeMap<Integer, Integer>();
+        Set<String> waiting = new LinkedHashSet<>(waitingIn(view));
+        for (NodeCondition node : nodes) {
+            supported.put(node.id(), node.featureLevel());
+            waiting.addAll(node.waitingForUpgrade());
+        }
+        List<String> awaitingOptIn =
+                ClientTopics.of(view)
+                        .filter(topic -> TopicSettings.awaitsOptIn(topic.settings()))
+                        .map(TopicMetadata::name)
+                        .toList();
+        return new UpgradeStatus(
+                view.featureLevel(), supported, List.copyOf(waiting), awaitingOptIn);
+    }
+
+    private static List<String> waitingIn(ClusterMetadata view) {
+        List<String> waiting = new ArrayList<>();
+        if (view.featureLevel() < FeatureLevel.RESTORE && hasLostSegment(view)) {
+            waiting.add("restoring lost segments from nodes that have returned (level 5)");
+        }
+        if (FeatureLevel.isBatchingDue(view)) {
+            waiting.add("batching the work for many topics (level 7)");
+        }
+        if (view.featureLevel() < FeatureLevel.RECOVERY) {
+            if (ClientTopics.partitions(view).anyMatch(UpgradeStatus::isWorthCompressing)) {
+                waiting.add("compressing sealed segments (level 9)");
+            }
+            if (ClientTopics.of(view)
+                    .anyMatch(topic -> TopicSettings.isCompactionEnabled(topic.settings()))) {
+                waiting.add("compacting topics (level 9)");
+            }
+        }
+        return waiting;
+    }
+
+    private static boolean isWorthCompressing(TopicMetadata partition) {
+        return TopicSettings.isCompressionEnabled(partition.settings())
+                && partition.segments().stream()
+                        .flatMap(segment -> segment.size().stream())
+                        .anyMatch(size -> size.bytes() >= NOTABLE_SEGMENT_BYTES);
+    }
+
+    /**
+     * Returns what an operator should know besides the verdict.
+     *
+     * @param visible whether the client may know of a topic
+     */
+    List<String> notes(Predicate<String> visible) {
+        List<String> topics = awaitingOptIn.stream().filter(visible).toList();
+        if (topics.isEmpty()) {
+            return List.of();
+        }
+        boolean isOne = topics.size() == 1;
+        String names =
+                String.join(", ", topics.subList(0, Math.min(topics.size(), NAMED_TOPICS_MAX)))
+                        + (topics.size() > NAMED_TOPICS_MAX
+                                ? " and %d more".formatted(topics.size() - NAMED_TOPICS_MAX)
+                                : "");
+        return List.of(
+                "%s %s got cleanup.policy=compact from an earlier release, and still %s every record. To turn compaction on, run 'walrus topic config %s --compact'."
+                        .formatted(
+                                isOne ? "Topic" : "Topics",
+                                names,
+                                isOne ? "keeps" : "keep",
+                                isOne ? names : "TOPIC"));
+    }
+
+    private static boolean hasLostSegment(ClusterMetadata view) {
+        return view.topics().values().stream()
+                .flatMap(topic -> topic.segments().stream())
+                .anyMatch(segment -> segment.isLost(view));
+    }
+
+    /** The highest level to which the members allow an upgrade, or else the current one. */
+    public int possible() {
+        int common = supported.values().stream().min(Integer::compare).orElse(current);
+        // The lower levels have no command of their own, so UPGRADE refuses them.
+        return common < FeatureLevel.SIZES
+                ? current
+                : Math.max(current, Math.min(common, FeatureLevel.NEWEST));
+    }
+
+    JsonObject toJson() {
+        var higher = new JsonArray();
+        for (Level level : LEVELS) {
+            if (current > 0 && level.number() > current) {
+                higher.add(
+                        new JsonObject()
+                                .put("level", level.number())
+                                .put("enables", level.enables())
+                                .put("oldest_release", level.release()));
+            }
+        }
+        var tooOld = new JsonArray();
+        supported.forEach(
+                (node, level) -> {
+                    if (current < FeatureLevel.NEWEST && level < FeatureLevel.NEWEST) {
+                        tooOld.add(new JsonObject().put("node", node).put("level", level));
+                    }
+                });
+        return new JsonObject()
+                .put("current", current)
+                .put("possible", possible())
+                .put("higher_levels", higher)
+                .put("older_members", tooOld)
+                .put("waiting", new JsonArray(waiting));
+    }
+}

@@ -1,0 +1,185 @@
+package io.walrus.node.observe.page;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.walrus.client.OffsetRange;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.observe.ClientTopics;
+import io.walrus.node.observe.status.ReaderLags;
+import io.walrus.node.operation.group.GroupStatus;
+import io.walrus.node.operation.transaction.participant.PartitionStatus;
+import io.walrus.node.plane.KafkaGroupList;
+import io.walrus.node.plane.KafkaGroupStatus;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.protocol.ReadableEntries;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Finds the readers that are at or before a transaction's first record in a partition, and
+ * therefore cannot pass it. An instance serves one request, which asks about each partition once.
+ * Any thread may call.
+ */
+final class HeldReaders {
+    private record Reader(String kind, String name, long offset) {}
+
+    private final ClusterQuery query;
+    private final Map<Long, CompletionStage<Optional<PartitionStatus>>> statuses =
+            new ConcurrentHashMap<>();
+    private final Map<Long, CompletionStage<List<Reader>>> readers = new ConcurrentHashMap<>();
+    private final Map<Long, CompletionStage<Optional<KafkaGroupList>>> kafkaGroups =
+            new ConcurrentHashMap<>();
+
+    HeldReaders(ClusterQuery query) {
+        this.query = query;
+    }
+
+    CompletionStage<List<ObjectNode>> behind(long transaction, TopicMetadata partition) {
+        return statuses.computeIfAbsent(partition.id(), id -> TopicPages.statusOf(query, partition))
+                .thenCombineAsync(
+                        readers.computeIfAbsent(partition.id(), id -> readersOf(partition)),
+                        (status, all) ->
+                                status.map(known -> rows(transaction, partition, known, all))
+                                        .orElse(List.of()),
+                        query.worker())
+                .thenCompose(rows -> query.each(rows, row -> row));
+    }
+
+    private List<CompletionStage<ObjectNode>> rows(
+            long transaction, TopicMetadata partition, PartitionStatus status, List<Reader> all) {
+        long first =
+                status.open().stream()
+                        .filter(open -> open.transaction() == transaction)
+                        .mapToLong(PartitionStatus.Open::offset)
+                        .findFirst()
+                        .orElse(-1);
+        ReadableEntries entries =
+                ReaderLags.readable(partition, new OffsetRange(status.start(), status.end()));
+        var rows = new ArrayList<CompletionStage<ObjectNode>>();
+        for (Reader reader : all) {
+            long offset = Math.max(status.start(), reader.offset());
+            // Every partition has a shared cursor, but in most of them it never moves.
+            boolean isUnused =
+                    reader.name().equals(ReaderLags.SHARED)
+                            && offset == status.start()
+                            && offset < first;
+            if (offset <= first && !isUnused) {
+                ObjectNode row =
+                        JsonNodeFactory.instance
+                                .objectNode()
+                                .put("kind", reader.kind())
+                                .put("name", reader.name())
+                                .put("topic", ClientTopics.nameOf(partition))
+                                .put("offset", offset)
+                                .put("stopsAt", first);
+                rows.add(
+                        TopicPages.lagAt(query, partition, entries, offset)
+                                .thenApply(lag -> row.put("lag", lag)));
+            }
+        }
+        return rows;
+    }
+
+    private CompletionStage<List<Reader>> readersOf(TopicMetadata partition) {
+        StoredTopic stored = StoredTopic.of(partition);
+        String what = "the readers of " + ClientTopics.nameOf(partition);
+        var found = new ArrayList<CompletionStage<List<Reader>>>();
+        partition
+                .namedCursors()
+                .forEach((name, place) -> found.add(cursor(partition, name, place)));
+        found.add(
+                query.fetch(partition, what, plane -> plane.sharedCursor(stored))
+                        .thenCompose(place -> at(partition, "cursor", ReaderLags.SHARED, place)));
+        found.add(
+                query.fetch(partition, what, plane -> plane.groups(stored))
+                        .thenCompose(
+                                names ->
+                                        query.fromEach(
+                                                names.orElse(List.of()),
+                                                name -> group(partition, name))));
+        query.view()
+                .partitionsOf(OffsetsTopic.NAME)
+                .forEach(store -> found.add(kafkaGroups(partition, store)));
+        return query.fromEach(found, some -> some);
+    }
+
+    private CompletionStage<List<Reader>> cursor(
+            TopicMetadata partition, String name, CursorPosition checkpoint) {
+        return TopicPages.namedCursor(query, partition, name, checkpoint)
+                .thenCompose(place -> at(partition, "cursor", name, place));
+    }
+
+    private CompletionStage<List<Reader>> group(TopicMetadata partition, String name) {
+        TopicMetadata store =
+                query.view().topic(new GroupTopic(partition.id(), name).name()).orElse(partition);
+        return query.fetch(
+                        store,
+                        partition,
+                        "group %s of %s".formatted(name, ClientTopics.nameOf(partition)),
+                        plane ->
+                                plane.group(StoredTopic.of(partition), name)
+                                        .map(GroupStatus::report))
+                .thenApply(
+                        report -> report.map(it -> new CursorPosition(it.segment(), it.offset())))
+                .thenCompose(place -> at(partition, "group", name, place));
+    }
+
+    private CompletionStage<List<Reader>> at(
+            TopicMetadata partition, String kind, String name, Optional<CursorPosition> place) {
+        if (place.isEmpty()) {
+            return CompletableFuture.completedStage(List.of());
+        }
+        return TopicPages.offsetOf(query, partition, place.get())
+                .thenApply(
+                        offset ->
+                                offset.map(known -> new Reader(kind, name, known)).stream()
+                                        .toList());
+    }
+
+    /** A group that the transaction has blocked from the start has no committed offset. */
+    private CompletionStage<List<Reader>> kafkaGroups(
+            TopicMetadata partition, TopicMetadata store) {
+        String what = "some of the Kafka groups";
+        return kafkaGroups
+                .computeIfAbsent(
+                        store.id(),
+                        id ->
+                                query.fetch(
+                                        store,
+                                        what,
+                                        plane -> plane.kafkaGroups(StoredTopic.of(store))))
+                .thenCombineAsync(
+                        query.fetch(
+                                store,
+                                what,
+                                plane ->
+                                        plane.commits(
+                                                StoredTopic.of(partition), store.partition())),
+                        (groups, commits) ->
+                                commits.map(known -> subscribers(partition, groups, known))
+                                        .orElse(List.of()),
+                        query.worker());
+    }
+
+    private static List<Reader> subscribers(
+            TopicMetadata partition, Optional<KafkaGroupList> groups, Map<String, Long> commits) {
+        var offsets = new TreeMap<>(commits);
+        for (KafkaGroupStatus one : groups.map(KafkaGroupList::groups).orElse(List.of())) {
+            if (one.group().topics().contains(partition.topicName())) {
+                offsets.putIfAbsent(one.group().name(), 0L);
+            }
+        }
+        return offsets.entrySet().stream()
+                .map(one -> new Reader("kafka_group", one.getKey(), one.getValue()))
+                .toList();
+    }
+}

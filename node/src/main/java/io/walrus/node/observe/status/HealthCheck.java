@@ -1,0 +1,278 @@
+package io.walrus.node.observe.status;
+
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.ViewChange;
+import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.observe.health.HealthReason;
+import io.walrus.node.observe.health.LocalFaults;
+import io.walrus.node.observe.health.NodeCondition;
+import io.walrus.node.observe.health.SecurityState;
+import io.walrus.node.observe.health.TopicFaults;
+import io.walrus.node.observe.health.Verdict;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.RebalanceReport;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SharedRounds;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.Reply;
+import io.walrus.text.HostPort;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Asks every member for its {@link NodeCondition}, and makes the {@link Verdict} from the answers.
+ * It runs only on request, and concurrent requests share a round. Any thread; nothing blocks.
+ */
+public final class HealthCheck {
+
+    /** What the check needs to know about this node's place in the cluster. */
+    public interface Member {
+        int id();
+
+        ClusterMetadata view();
+
+        Set<Integer> liveNodes();
+
+        /** The metadata leader that this node knows; 0 if none. */
+        int metadataLeader();
+
+        boolean hasLease();
+
+        ReplicaCounts replicaCounts();
+
+        /** The feature level that each member last advertised to this node. */
+        default Map<Integer, Integer> featureLevels() {
+            return Map.of();
+        }
+
+        default SecurityState security() {
+            return SecurityState.NONE;
+        }
+    }
+
+    /** The parts of a serving node. */
+    public record Parts(
+            DataPlaneWiring plane, SegmentStore store, PeerLinks peers, NodeMemory memory) {}
+
+    private static final long ANSWER_MILLIS_MAX = 3_000;
+
+    /** A node that has stopped sending heartbeats is unlikely to answer. */
+    private static final long NOT_LIVE_MILLIS_MAX = 1_000;
+
+    /** A shorter wait for memory is ordinary backpressure. */
+    private static final long MEMORY_WAIT_MILLIS = 500;
+
+    private static final long PROBE_MILLIS_MAX = 200;
+
+    private final Member self;
+    private final Parts parts;
+    private final Scheduler scheduler;
+    private final Executor worker;
+    private final TopicFaults topics = new TopicFaults();
+    private final SharedRounds<Verdict> rounds = new SharedRounds<>(this::round);
+    private final SharedRounds<Optional<String>> catchUps = new SharedRounds<>(this::catchUpRound);
+    private volatile boolean hasCaughtUp;
+
+    /**
+     * @param worker runs the work that may visit many topics; it must not depend on the disk
+     */
+    public HealthCheck(Member self, Parts parts, Scheduler scheduler, Executor worker) {
+        this.self = self;
+        this.parts = parts;
+        this.scheduler = scheduler;
+        this.worker = worker;
+    }
+
+    /** Notes which topics have changed. Without these calls, each new view is compared in full. */
+    public void onChange(ViewChange change) {
+        topics.onChange(change);
+    }
+
+    /** Completes with a verdict whose facts are all newer than this call. */
+    public CompletionStage<Verdict> verdict() {
+        return rounds.next();
+    }
+
+    /**
+     * Completes with what this node still needs in order to {@linkplain CatchUp catch up}. Once
+     * that is nothing, it stays so until the node restarts.
+     */
+    public CompletionStage<Optional<String>> catchUp() {
+        return hasCaughtUp ? CompletableFuture.completedStage(Optional.empty()) : catchUps.next();
+    }
+
+    /** This node's own condition, which it reports to the node that makes a check. */
+    public CompletionStage<NodeCondition> condition() {
+        boolean wasWaiting = isWaitingForMemory();
+        return scheduler
+                .delay(wasWaiting ? MEMORY_WAIT_MILLIS : 0)
+                .thenCombineAsync(
+                        probeDisk(),
+                        (waited, probed) -> condition(wasWaiting && isWaitingForMemory()),
+                        worker);
+    }
+
+    /**
+     * An idle node may not have noticed that its disk is full. A disk that hangs is not awaited.
+     */
+    private CompletionStage<Boolean> probeDisk() {
+        if (parts.store().writeFault().isPresent()) {
+            return CompletableFuture.completedStage(true);
+        }
+        var isAnswered = new CompletableFuture<Boolean>();
+        Runnable cancel =
+                scheduler.scheduleTimeout(PROBE_MILLIS_MAX, () -> isAnswered.complete(false));
+        parts.store().disk().check().thenRun(() -> isAnswered.complete(true));
+        return isAnswered.whenComplete((answered, never) -> cancel.run());
+    }
+
+    private NodeCondition condition(boolean lacksMemory) {
+        var faults =
+                new ArrayList<>(
+                        LocalFaults.of(self.id(), self.view(), parts.plane(), parts.store()));
+        faults.addAll(self.security().faults(self.id()));
+        if (lacksMemory) {
+            faults.add(HealthReason.of(HealthCode.MEMORY_EXHAUSTED, self.id()));
+        }
+        return new NodeCondition(
+                self.id(),
+                self.metadataLeader(),
+                self.hasLease(),
+                self.replicaCounts().lagging(),
+                faults,
+                true,
+                FeatureLevel.NEWEST,
+                waitingForUpgrade(),
+                parts.store().setAside().list(self.view()).size());
+    }
+
+    private List<String> waitingForUpgrade() {
+        List<String> waiting = new ArrayList<>();
+        if (self.view().featureLevel() < FeatureLevel.OPERATIONS) {
+            if (parts.plane().rebalancing().waitingFor().equals(RebalanceReport.UPGRADE)) {
+                waiting.add("rebalancing (level 8)");
+            }
+            DiskUsage disk = parts.plane().survey().disks().get(self.id());
+            if (disk != null && disk.isNearlyFull(false)) {
+                waiting.add(
+                        "avoiding the nearly full disk of node %d (level 8)".formatted(self.id()));
+            }
+        }
+        return waiting;
+    }
+
+    /** No client waits for the other two shares. */
+    private boolean isWaitingForMemory() {
+        return Stream.of(NodeMemory.Use.values())
+                .filter(
+                        use ->
+                                use != NodeMemory.Use.READ_AHEAD
+                                        && use != NodeMemory.Use.REPLICATION)
+                .anyMatch(use -> parts.memory().budget(use).waiting() > 0);
+    }
+
+    /** The condition of every member, starting with this node. */
+    private CompletionStage<List<NodeCondition>> conditions() {
+        List<CompletableFuture<NodeCondition>> others =
+                self.view().nodes().values().stream()
+                        .filter(node -> node.id() != self.id())
+                        .map(this::ask)
+                        .toList();
+        Stream<NodeCondition> answers = others.stream().map(CompletableFuture::join);
+        return CompletableFuture.allOf(others.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(answered -> condition())
+                .thenApply(own -> Stream.concat(Stream.of(own), answers).toList());
+    }
+
+    private CompletionStage<Verdict> round() {
+        return conditions().thenApplyAsync(this::decide, worker);
+    }
+
+    private CompletionStage<Optional<String>> catchUpRound() {
+        return conditions().thenApplyAsync(this::decideCatchUp, worker);
+    }
+
+    private Optional<String> decideCatchUp(List<NodeCondition> nodes) {
+        Optional<String> awaited = CatchUp.awaited(self.id(), nodes, self.view(), self.liveNodes());
+        if (awaited.isEmpty()) {
+            hasCaughtUp = true;
+        }
+        return awaited;
+    }
+
+    private Verdict decide(List<NodeCondition> conditions) {
+        ClusterMetadata view = self.view();
+        ReplicaCounts replicas = self.replicaCounts();
+        Map<Integer, Integer> levels = self.featureLevels();
+        return Verdict.of(
+                conditions.stream().map(node -> node.withLevelFrom(levels)).toList(),
+                view,
+                replicas.segments() - replicas.lagging(),
+                nodes -> topics.in(view, nodes));
+    }
+
+    private CompletableFuture<NodeCondition> ask(NodeMetadata node) {
+        var answer = new CompletableFuture<NodeCondition>();
+        boolean isExpected =
+                self.liveNodes().contains(node.id()) || self.view().isDraining(node.id());
+        long millis = isExpected ? ANSWER_MILLIS_MAX : NOT_LIVE_MILLIS_MAX;
+        Runnable cancel = scheduler.scheduleTimeout(millis, () -> answer.complete(down(node)));
+        parts.peers()
+                .askNode(node, new Command.Health())
+                .compose(reply -> conditionIn(node, reply))
+                .onSuccess(answer::complete);
+        return answer.whenComplete((condition, never) -> cancel.run());
+    }
+
+    /** An earlier release does not know HEALTH, so it is asked for its METRICS. */
+    private Future<NodeCondition> conditionIn(NodeMetadata node, Reply reply) {
+        if (reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND) {
+            return parts.peers()
+                    .metrics(node)
+                    .map(all -> read(node, all, NodeCondition::fromMetrics));
+        }
+        return Future.succeededFuture(read(node, reply, NodeCondition::fromJson));
+    }
+
+    private NodeCondition read(
+            NodeMetadata node, Reply reply, Function<JsonObject, NodeCondition> parser) {
+        if (!(reply instanceof Reply.Json json)) {
+            return down(node);
+        }
+        try {
+            NodeCondition condition = parser.apply(new JsonObject(json.text()));
+            return condition.id() == node.id()
+                    ? condition
+                    : NodeCondition.down(
+                            node.id(),
+                            "node %d answers at %s".formatted(condition.id(), addressOf(node)));
+        } catch (RuntimeException malformed) {
+            return NodeCondition.down(node.id(), "its reply cannot be read: " + malformed);
+        }
+    }
+
+    private static NodeCondition down(NodeMetadata node) {
+        return NodeCondition.down(node.id(), "at " + addressOf(node));
+    }
+
+    private static String addressOf(NodeMetadata node) {
+        return HostPort.text(node.clientHost(), node.clientPort());
+    }
+}

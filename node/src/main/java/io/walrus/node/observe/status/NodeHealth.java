@@ -1,0 +1,79 @@
+package io.walrus.node.observe.status;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Whether a node can serve, in one sentence and with its reasons.
+ *
+ * @param ready true if it takes requests and may write
+ * @param problems what stands in the way, each with what to do; empty if ready
+ * @param sentence for a person
+ */
+public record NodeHealth(boolean ready, List<String> problems, String sentence) {
+
+    public NodeHealth {
+        problems = List.copyOf(problems);
+    }
+
+    /** Decides from what the node knows; no I/O. */
+    public static NodeHealth of(NodeStatus node) {
+        var problems = new ArrayList<String>();
+        if (node.log().failed()) {
+            problems.add(
+                    "the log has failed because a sync did not succeed, so writes are no longer"
+                            + " acknowledged; check the disk and restart the node");
+        }
+        if (!node.isServing()) {
+            problems.add("the node is starting or stopping and is not serving requests");
+        } else if (node.raft().leader() == 0) {
+            problems.add(
+                    "no metadata leader is known; start the missing nodes or check the network");
+        } else if (node.leaseNanosLeft() <= 0) {
+            problems.add(
+                    "this node has no lease and cannot write, because its heartbeats do not reach"
+                            + " the metadata leader");
+        }
+        return of(node, problems);
+    }
+
+    public static NodeHealth of(NodeStatus node, List<String> problems) {
+        return new NodeHealth(problems.isEmpty(), problems, sentence(node, problems));
+    }
+
+    private static String sentence(NodeStatus node, List<String> problems) {
+        String who = "Node " + node.facts().nodeId();
+        if (!problems.isEmpty()) {
+            return who + " is not ready: " + problems.get(0) + ".";
+        }
+        int live = node.liveNodes().size();
+        int all = node.view().nodes().size();
+        long topics = node.topicCounts().topics();
+        return "%s is ready; %s; %d %s%s."
+                .formatted(
+                        who,
+                        live >= all
+                                ? all == 1
+                                        ? "it is a cluster of one"
+                                        : "all " + all + " nodes are up"
+                                : (all - live)
+                                        + " of "
+                                        + all
+                                        + (all - live == 1 ? " nodes is down" : " nodes are down"),
+                        topics,
+                        topics == 1 ? "topic" : "topics",
+                        replicas(node.replicaCounts())
+                                + disk(node)
+                                + node.clockWarning().map(warning -> "; " + warning).orElse(""));
+    }
+
+    /** Likewise, as long as there is space. */
+    private static String disk(NodeStatus node) {
+        return node.diskForecast().map(sentence -> "; " + sentence).orElse("");
+    }
+
+    /** Too few of them prevent nothing: the node stays ready. */
+    private static String replicas(ReplicaCounts counts) {
+        return counts.segments() == 0 ? "" : "; " + ReplicaSentence.tooFew(counts);
+    }
+}

@@ -1,0 +1,275 @@
+package io.walrus.node.observe.status;
+
+import io.vertx.core.Future;
+import io.walrus.client.OffsetRange;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.observe.ClientTopics;
+import io.walrus.node.operation.kafkagroup.CommittedOffset;
+import io.walrus.node.operation.kafkagroup.KafkaGroup;
+import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.protocol.KafkaLag;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.ReadableEntries;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Collects the lag of the cursors in the partitions that this node leads, and of the Kafka groups
+ * that it coordinates. Any thread may call, but an event loop should not ask for the Kafka groups,
+ * because all their offsets are sorted.
+ */
+public final class ReaderLags {
+
+    /**
+     * How far a cursor is behind.
+     *
+     * @param topic the name of the topic, or of the partition if the topic has several
+     * @param cursor its name, or {@link #SHARED}
+     * @param segment with {@code offset}, the cursor's place
+     */
+    public record Cursor(String topic, String cursor, int segment, long offset, long lag) {}
+
+    /** Counts the entries from a topic offset on, without the holes. */
+    @FunctionalInterface
+    public interface Counter {
+        Future<Long> lag(TopicMetadata partition, ReadableEntries entries, long topicOffset);
+    }
+
+    /** The shared cursor's name, which no named cursor can have. */
+    public static final String SHARED = "(shared)";
+
+    /** Limits the cursors, and the pairs of a group and a topic, and with them the metrics. */
+    static final int REPORTS_MAX = 1_000;
+
+    /** Limits the partitions of all Kafka reports together; enough for the largest topic. */
+    static final int PARTITIONS_MAX = Partition.COUNT_MAX;
+
+    /** A partition without a leader must not hold up the page that would show the problem. */
+    private static final long WAIT_MILLIS = 2_000;
+
+    private static final int IN_FLIGHT_MAX = 256;
+
+    private record Key(String group, String topic) {}
+
+    /** A topic that a group reads, with the committed offsets by partition. */
+    private record Subscription(
+            Key key, List<TopicMetadata> partitions, Map<Integer, Long> committed) {}
+
+    private final NodeStatus node;
+    private final Supplier<List<CommittedOffset>> committed;
+    private final Supplier<CompletionStage<List<KafkaGroup>>> groups;
+    private final Function<StoredTopic, Future<OffsetRange>> offsets;
+    private final Counter counter;
+    private final ConcurrencyLimit requests = new ConcurrencyLimit(IN_FLIGHT_MAX);
+
+    /** The unanswered requests for offsets by partition id, which concurrent reports share. */
+    private final Map<Long, CompletableFuture<Optional<ReadableEntries>>> asked =
+            new ConcurrentHashMap<>();
+
+    /**
+     * @param committed the offsets of the Kafka groups that this node coordinates
+     * @param groups those groups, which may read topics in which they have committed nothing
+     * @param offsets asks a partition's leader for its offsets
+     */
+    public ReaderLags(
+            NodeStatus node,
+            Supplier<List<CommittedOffset>> committed,
+            Supplier<CompletionStage<List<KafkaGroup>>> groups,
+            Function<StoredTopic, Future<OffsetRange>> offsets,
+            Counter counter) {
+        this.node = node;
+        this.committed = committed;
+        this.groups = groups;
+        this.offsets = offsets;
+        this.counter = counter;
+    }
+
+    /** Returns the cursors of the first partitions. Never fails, but omits what it cannot read. */
+    public CompletionStage<List<Cursor>> cursors() {
+        int self = node.facts().nodeId();
+        List<CompletableFuture<List<Cursor>>> led =
+                ClientTopics.partitions(node.view())
+                        .filter(
+                                partition ->
+                                        partition
+                                                .openSegment()
+                                                .filter(open -> open.leaderNode() == self)
+                                                .isPresent())
+                        .limit(REPORTS_MAX)
+                        .map(
+                                partition ->
+                                        node.cursor(partition)
+                                                .thenCombine(
+                                                        namedCursors(partition),
+                                                        (stored, named) ->
+                                                                cursors(partition, stored, named))
+                                                .thenCompose(counted -> counted)
+                                                .exceptionally(unknown -> List.of())
+                                                .toCompletableFuture())
+                        .toList();
+        return CompletableFuture.allOf(led.toArray(CompletableFuture[]::new))
+                .thenApply(
+                        all ->
+                                led.stream()
+                                        .flatMap(cursors -> cursors.join().stream())
+                                        .limit(REPORTS_MAX)
+                                        .toList());
+    }
+
+    /** Falls back on the checkpoints while a coordinator does not answer. */
+    private CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata partition) {
+        return node.namedCursors(partition)
+                .toCompletableFuture()
+                .orTimeout(WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                .exceptionally(unknown -> partition.namedCursors());
+    }
+
+    private CompletionStage<List<Cursor>> cursors(
+            TopicMetadata partition, CursorPosition stored, Map<String, CursorPosition> named) {
+        ReadableEntries entries =
+                TopicOffsets.readable(
+                        partition, segment -> node.readableCount(partition, segment).orElse(0));
+        var cursors = new ArrayList<Future<Cursor>>();
+        CursorPosition shared =
+                stored.compareTo(partition.cursor()) > 0 ? stored : partition.cursor();
+        cursors.add(cursor(partition, entries, SHARED, shared));
+        named.forEach((name, at) -> cursors.add(cursor(partition, entries, name, at)));
+        return all(cursors).toCompletionStage();
+    }
+
+    private Future<Cursor> cursor(
+            TopicMetadata partition, ReadableEntries entries, String name, CursorPosition at) {
+        String topic = ClientTopics.nameOf(partition);
+        return lagAt(partition, entries, entries.topicOffsetOf(at.segment(), at.offset()))
+                .map(lag -> new Cursor(topic, name, at.segment(), at.offset(), lag));
+    }
+
+    private Future<Long> lagAt(TopicMetadata partition, ReadableEntries entries, long offset) {
+        return counter.lag(partition, entries, offset)
+                .otherwise(notServing -> entries.lagAt(offset));
+    }
+
+    private static <T> Future<List<T>> all(List<Future<T>> futures) {
+        return Future.all(futures).map(done -> done.<T>list());
+    }
+
+    /** Returns the first Kafka groups by name, as far as the limits allow. Never fails. */
+    public CompletionStage<List<KafkaLag>> kafkaGroups() {
+        return groups.get()
+                .toCompletableFuture()
+                .completeOnTimeout(List.of(), WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                .thenApply(this::subscriptions)
+                .thenCompose(this::lags);
+    }
+
+    /** A subscription is reported either with all its partitions or not at all. */
+    private List<Subscription> subscriptions(List<KafkaGroup> described) {
+        var all =
+                new TreeMap<Key, Map<Integer, Long>>(
+                        Comparator.comparing(Key::group).thenComparing(Key::topic));
+        for (KafkaGroup group : described) {
+            group.topics().forEach(topic -> all.put(new Key(group.name(), topic), new HashMap<>()));
+        }
+        for (CommittedOffset offset : committed.get()) {
+            all.computeIfAbsent(
+                            new Key(offset.group(), offset.partition().topic()),
+                            key -> new HashMap<>())
+                    .put(offset.partition().index(), offset.offset());
+        }
+        ClusterMetadata view = node.view();
+        var shown = new ArrayList<Subscription>();
+        int count = 0;
+        for (Map.Entry<Key, Map<Integer, Long>> one : all.entrySet()) {
+            String topic = one.getKey().topic();
+            int partitions = view.topic(topic).map(TopicMetadata::partitions).orElse(0);
+            if (partitions > 0
+                    && shown.size() < REPORTS_MAX
+                    && count + partitions <= PARTITIONS_MAX) {
+                shown.add(new Subscription(one.getKey(), view.partitionsOf(topic), one.getValue()));
+                count += partitions;
+            }
+        }
+        return shown;
+    }
+
+    private CompletionStage<List<KafkaLag>> lags(List<Subscription> subscriptions) {
+        var entries = new HashMap<Long, CompletableFuture<Optional<ReadableEntries>>>();
+        for (Subscription subscription : subscriptions) {
+            for (TopicMetadata partition : subscription.partitions()) {
+                entries.computeIfAbsent(partition.id(), id -> entriesOf(partition));
+            }
+        }
+        return CompletableFuture.allOf(entries.values().toArray(CompletableFuture[]::new))
+                .thenApply(all -> true)
+                .completeOnTimeout(false, WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                .thenApply(
+                        isComplete -> subscriptions.stream().map(one -> lag(one, entries)).toList())
+                .thenCompose(lags -> all(lags).toCompletionStage());
+    }
+
+    private CompletableFuture<Optional<ReadableEntries>> entriesOf(TopicMetadata partition) {
+        var entries = new CompletableFuture<Optional<ReadableEntries>>();
+        CompletableFuture<Optional<ReadableEntries>> earlier =
+                asked.putIfAbsent(partition.id(), entries);
+        if (earlier != null) {
+            return earlier;
+        }
+        var unused =
+                requests.run(() -> ask(partition))
+                        .exceptionally(unknown -> Optional.empty())
+                        .thenAccept(
+                                found -> {
+                                    asked.remove(partition.id(), entries);
+                                    entries.complete(found);
+                                });
+        return entries;
+    }
+
+    private CompletionStage<Optional<ReadableEntries>> ask(TopicMetadata partition) {
+        return offsets.apply(StoredTopic.of(partition))
+                .map(range -> Optional.of(readable(partition, range)))
+                .toCompletionStage();
+    }
+
+    /** Combines a partition's metadata with the offsets that its leader reports. */
+    public static ReadableEntries readable(TopicMetadata partition, OffsetRange offsets) {
+        return TopicOffsets.readable(partition, unsealed -> 0)
+                .withOffsets(offsets.start(), offsets.end());
+    }
+
+    private Future<KafkaLag> lag(
+            Subscription subscription,
+            Map<Long, CompletableFuture<Optional<ReadableEntries>>> entries) {
+        var positions = new ArrayList<Future<KafkaLag.Position>>();
+        for (TopicMetadata partition : subscription.partitions()) {
+            Long offset = subscription.committed().get(partition.partition());
+            OptionalLong at = offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
+            Optional<ReadableEntries> known =
+                    Objects.requireNonNull(entries.get(partition.id())).getNow(Optional.empty());
+            var position = KafkaLag.Position.of(partition.partition(), at, known);
+            positions.add(
+                    known.isEmpty()
+                            ? Future.succeededFuture(position)
+                            : lagAt(partition, known.get(), at.orElse(0)).map(position::withLag));
+        }
+        Key key = subscription.key();
+        return all(positions).map(counted -> new KafkaLag(key.group(), key.topic(), counted));
+    }
+}

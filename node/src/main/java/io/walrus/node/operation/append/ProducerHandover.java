@@ -1,0 +1,292 @@
+package io.walrus.node.operation.append;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.Loss;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.ProducerCheckpoint;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.storage.producer.ProducerHistoryFormat;
+import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.FailureLog;
+import io.walrus.protocol.ErrorCode;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out what a topic's earlier segments have of each producer, before an open segment that this
+ * node leads accepts its first numbered append.
+ *
+ * <p>The topic's checkpoint covers the segments up to some K. No later segment than K + 1 accepts a
+ * numbered append until the metadata has a newer checkpoint, so K + 1 is the only one that has to
+ * be read. The leader of segment N reads it, and then proposes a checkpoint that covers N - 1. If
+ * the segment cannot be read for now, the checkpoint lists it as unread, and this leader and its
+ * successors keep trying.
+ *
+ * <p>Thread-safe. One round runs at a time, and only that round uses the fields that are not final
+ * or volatile.
+ *
+ * <p>The first idempotent append to a segment waits for one Raft write, which records the earlier
+ * producers. After a failover, it also waits until the interrupted segment is sealed, and after a
+ * restart until the node has read that segment once. Topics without idempotent appends pay none of
+ * these costs.
+ */
+final class ProducerHandover {
+
+    /** Longer than the recovery of a segment whose replicas are up. */
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final CompletionStage<Void> DONE = CompletableFuture.completedStage(null);
+
+    /** The node around a handover. */
+    interface Node {
+        /** Asks the holders of a sealed segment for its producers. */
+        CompletionStage<ProducerHistory> producersOf(StoredSegment segment, SegmentMetadata known);
+
+        /** Retries the appends that wait for a handover. */
+        void ready(ProducerHandover handover);
+
+        ClusterClock clock();
+
+        long nowNanos();
+    }
+
+    private final StoredSegment segment;
+    private final boolean usesCheckpoints;
+    private final MetadataService metadata;
+    private final Node node;
+    private final long startNanos;
+    private final FailureLog failures;
+    private final Admission later = new Admission.Later(this::proceed);
+    private final AtomicBoolean isRunning = new AtomicBoolean();
+
+    private volatile Admission.@Nullable Granted granted;
+
+    private boolean hasBegun;
+    private ProducerHistory history = ProducerHistory.NONE;
+
+    /** The last segment that the checkpoint covered when this handover began. */
+    private int covered;
+
+    /**
+     * @param usesCheckpoints false while the cluster is below the feature level for them; then only
+     *     the previous segment is read, and nothing is proposed
+     */
+    ProducerHandover(
+            StoredSegment segment, boolean usesCheckpoints, MetadataService metadata, Node node) {
+        this.segment = segment;
+        this.usesCheckpoints = usesCheckpoints;
+        this.metadata = metadata;
+        this.node = node;
+        this.startNanos = node.nowNanos();
+        this.failures = new FailureLog(() -> "finding the earlier producers of " + segment);
+    }
+
+    StoredSegment segment() {
+        return segment;
+    }
+
+    boolean usesCheckpoints() {
+        return usesCheckpoints;
+    }
+
+    /**
+     * @param needsAll whether the append must fail while a segment is unread
+     */
+    Admission admit(boolean needsAll) {
+        Admission.Granted ready = granted;
+        if (ready == null) {
+            return later;
+        }
+        return needsAll && !ready.earlier().unread().isEmpty()
+                ? Admission.refused(
+                        ErrorCode.NO_LEADER,
+                        "segment %d of %s may already have these records, and cannot be read at the moment; nothing was stored, try again when its nodes are up or the segment has been given up"
+                                .formatted(ready.earlier().unread().get(0), segment.topic().name()))
+                : ready;
+    }
+
+    /** Whether appends are admitted, but segments remain to be read. */
+    boolean isIncomplete() {
+        Admission.Granted ready = granted;
+        return usesCheckpoints && ready != null && !ready.earlier().unread().isEmpty();
+    }
+
+    /** The topic, as long as the segment is open. */
+    Optional<TopicMetadata> topicIn(ClusterMetadata view) {
+        return segment.topic()
+                .knownIn(view)
+                .filter(
+                        topic ->
+                                topic.openSegment()
+                                        .filter(open -> open.number() == segment.number())
+                                        .isPresent());
+    }
+
+    /** Does what can be done now. It is called again whenever the waiting appends are retried. */
+    void proceed() {
+        if (isRunning.compareAndSet(false, true)) {
+            DONE.thenCompose(start -> round())
+                    .whenComplete(
+                            (isReady, failure) -> {
+                                isRunning.set(false);
+                                if (failure != null) {
+                                    failures.failed(Refusals.of(failure).message());
+                                } else if (isReady) {
+                                    node.ready(this);
+                                }
+                            });
+        }
+    }
+
+    /** Returns whether appends are now admitted. Rounds must not overlap. */
+    CompletionStage<Boolean> round() {
+        Optional<TopicMetadata> topic = topicIn(metadata.view());
+        if (topic.isEmpty()) {
+            return CompletableFuture.completedStage(false);
+        }
+        // Compaction and removal advance the checkpoint themselves before they change a segment.
+        if (!hasBegun
+                || history.unread().stream()
+                        .anyMatch(number -> isOnlyInCheckpoint(topic.get(), number))) {
+            begin(topic.get());
+        }
+        CompletionStage<Void> reads = DONE;
+        for (int number : history.unread()) {
+            reads = reads.thenCompose(before -> read(segment.topic().segment(number)));
+        }
+        return reads.thenCompose(
+                all ->
+                        history.unread().stream().anyMatch(this::isWorthWaitingFor)
+                                ? CompletableFuture.completedStage(false)
+                                : commit());
+    }
+
+    private void begin(TopicMetadata topic) {
+        Optional<ProducerCheckpoint> checkpoint = topic.producers();
+        covered = checkpoint.map(ProducerCheckpoint::segment).orElse(0);
+        history = ProducerHistory.checkpointOf(topic);
+        if (usesCheckpoints && covered + 1 < segment.number()) {
+            history = history.withUnread(covered + 1);
+        }
+        if (checkpoint.isEmpty()) {
+            // Any segment may have numbered entries from before the cluster had checkpoints.
+            int previous = segment.number() - 1;
+            while (topic.segment(previous).filter(SegmentMetadata::isSealedEmpty).isPresent()) {
+                previous--;
+            }
+            history = previous > 0 ? history.withUnread(previous) : history;
+        }
+        hasBegun = true;
+    }
+
+    /** Whether a segment is compacted or removed, and the checkpoint has its producers instead. */
+    private static boolean isOnlyInCheckpoint(TopicMetadata topic, int number) {
+        return (topic.isSuperseded(number, 0) || topic.isRemoved(number))
+                && number <= topic.producers().map(ProducerCheckpoint::segment).orElse(0)
+                && !ProducerHistory.checkpointOf(topic).unread().contains(number);
+    }
+
+    /** Adds the producers of an earlier segment if that is possible now. Never fails. */
+    private CompletionStage<Void> read(StoredSegment earlier) {
+        ClusterMetadata view = metadata.view();
+        Optional<SegmentMetadata> known = earlier.knownIn(view);
+        Optional<TopicMetadata> topic = earlier.topic().knownIn(view);
+        if (topic.filter(now -> isOnlyInCheckpoint(now, earlier.number())).isPresent()) {
+            // The next round begins again with the newer checkpoint.
+            return DONE;
+        }
+        if (known.isEmpty() || known.get().isGivenUp()) {
+            history = history.withLost(earlier.number());
+            return DONE;
+        }
+        if (known.get().state() != SegmentState.SEALED || known.get().isMissing(view)) {
+            return DONE;
+        }
+        CompletionStage<ProducerHistory> found =
+                known.get().isSealedEmpty()
+                        ? CompletableFuture.completedStage(ProducerHistory.NONE)
+                        : node.producersOf(earlier, known.get());
+        return found.thenAccept(
+                        producers -> {
+                            history = history.with(earlier.number(), producers, seenMillis());
+                            if (known.get().loss() == Loss.TAIL) {
+                                history = history.withLost(earlier.number());
+                            }
+                        })
+                .exceptionally(
+                        failure -> {
+                            if (usesCheckpoints) {
+                                failures.failed(Refusals.of(failure).message());
+                            }
+                            return null;
+                        });
+    }
+
+    private long seenMillis() {
+        return node.clock().isConfirmed() ? node.clock().latestMillis() : ProducerHistory.UNDATED;
+    }
+
+    /**
+     * A replicated segment is recovered within moments, while one with a single replica has to wait
+     * for its node. Members of earlier releases never report the producers of a sealed segment.
+     */
+    private boolean isWorthWaitingFor(int number) {
+        return number > covered
+                && node.nowNanos() - startNanos < PATIENCE_NANOS
+                && segment.topic()
+                        .segment(number)
+                        .knownIn(metadata.view())
+                        .filter(known -> known.isReplicated() && !known.isMissing(metadata.view()))
+                        .filter(known -> usesCheckpoints || known.state() != SegmentState.SEALED)
+                        .isPresent();
+    }
+
+    private CompletionStage<Boolean> commit() {
+        int previous = segment.number() - 1;
+        if (!usesCheckpoints || covered == previous) {
+            return CompletableFuture.completedStage(admitWith(history));
+        }
+        // A node that has just started with a wrong clock would forget every producer.
+        ClusterClock clock = node.clock();
+        byte[] bytes =
+                ProducerHistoryFormat.encode(
+                        clock.isConfirmed()
+                                ? history.withoutExpired(clock.earliestMillis())
+                                : history);
+        return metadata.propose(
+                        new PartitionCommand.CheckpointProducers(
+                                segment.topic().name(),
+                                segment.topic().id(),
+                                ProducerCheckpoint.of(previous, bytes)))
+                .thenApply(
+                        outcome -> {
+                            if (!outcome.isApplied()) {
+                                if (topicIn(metadata.view()).isPresent()) {
+                                    failures.failed(Refusals.ofProposal(outcome, null).message());
+                                }
+                                return false;
+                            }
+                            covered = previous;
+                            return admitWith(ProducerHistoryFormat.decode(bytes));
+                        });
+    }
+
+    private boolean admitWith(ProducerHistory earlier) {
+        history = earlier;
+        granted = new Admission.Granted(earlier);
+        if (earlier.unread().isEmpty()) {
+            failures.succeeded();
+        }
+        return true;
+    }
+}

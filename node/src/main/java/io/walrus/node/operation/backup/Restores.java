@@ -1,0 +1,418 @@
+package io.walrus.node.operation.backup;
+
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.OperationsCommand;
+import io.walrus.metadata.Outcome;
+import io.walrus.metadata.ReplicaPlacement;
+import io.walrus.metadata.RestoreCommand;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicKind;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.operation.upgrade.Upgrades;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.replica.RestoredSegments;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Answers RESTORE, LOAD and LOADX. The node that the client talks to chooses the replicas and
+ * passes the entries on to them. It keeps no state, so the client can continue on any other node.
+ * Any thread may call; nothing blocks.
+ */
+public final class Restores {
+
+    private final LeaseHolder self;
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final PeerLinks peers;
+    private final Supplier<Set<Integer>> liveNodes;
+    private final RestoredSegments segments;
+    private final int topicsMax;
+
+    public Restores(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            PeerLinks peers,
+            Supplier<Set<Integer>> liveNodes,
+            int topicsMax) {
+        this.self = self;
+        this.metadata = metadata;
+        this.store = store;
+        this.peers = peers;
+        this.liveNodes = liveNodes;
+        this.topicsMax = topicsMax;
+        this.segments = new RestoredSegments(store);
+        metadata.onChange(
+                change -> {
+                    if (metadata.view().restore().isEmpty()) {
+                        segments.forgetUnfinished();
+                    }
+                });
+    }
+
+    /**
+     * Answers RESTORE.
+     *
+     * @param isForwarded whether another node asks only whether this one is empty
+     */
+    public CompletionStage<Reply> step(BackupCommand.Restore request, boolean isForwarded) {
+        if (isForwarded) {
+            return checkEmptyHere().thenApply(empty -> Reply.ok());
+        }
+        JsonObject step;
+        MetadataCommand command;
+        int partitions;
+        boolean isCompacted;
+        boolean hasTransactions;
+        try {
+            step = new JsonObject(request.step());
+            command = commandOf(step, true);
+            partitions = step.getInteger("partitions", 0);
+            isCompacted = step.getBoolean("compacted", false);
+            hasTransactions = step.getBoolean("transactions", false);
+        } catch (RefusedException notNow) {
+            throw notNow;
+        } catch (RuntimeException invalid) {
+            throw new RefusedException(
+                    ErrorCode.BAD_REQUEST,
+                    "expected a step of a restore as 'walrus restore' sends it, got: "
+                            + String.valueOf(invalid.getMessage()).lines().findFirst().orElse(""));
+        }
+        String content = isCompacted ? "a compacted topic" : "a backup with transactions";
+        return isCompacted || hasTransactions
+                ? upToDate()
+                        .thenAccept(view -> checkLevel(content, view))
+                        .thenCompose(checked -> perform(request, step, command, partitions))
+                : perform(request, step, command, partitions);
+    }
+
+    private static void checkLevel(String content, ClusterMetadata view) {
+        if (view.featureLevel() < FeatureLevel.RECOVERY) {
+            throw new RefusedException(
+                    ErrorCode.UNSUPPORTED,
+                    "restoring %s requires feature level %d, but the cluster is at level %d; run 'walrus cluster upgrade' first"
+                            .formatted(content, FeatureLevel.RECOVERY, view.featureLevel()));
+        }
+    }
+
+    private CompletionStage<Reply> perform(
+            BackupCommand.Restore request,
+            JsonObject step,
+            MetadataCommand command,
+            int partitions) {
+        if (command instanceof OperationsCommand.BeginRestore) {
+            checkLimit("the backup has", partitions);
+            return begin(request, command);
+        }
+        if (command instanceof RestoreCommand.BeginTopicRestore) {
+            checkLimit(
+                    "the cluster would have",
+                    (long) TopicKind.countedIn(metadata.view()) + partitions);
+        }
+        return Upgrades.propose(metadata, command)
+                .thenCompose(
+                        outcome ->
+                                command instanceof OperationsCommand.StagePartition
+                                                && Upgrades.lacksLevel(outcome)
+                                        // Level 8 can restore a lost segment too, only without the
+                                        // mark.
+                                        ? propose(commandOf(step, false))
+                                        : CompletableFuture.completedStage(replyTo(outcome)));
+    }
+
+    private void checkLimit(String subject, long partitions) {
+        if (partitions > topicsMax) {
+            throw new RefusedException(
+                    ErrorCode.AT_LIMIT,
+                    "%s %d partitions and this node's limit is %d; restart the nodes with a higher --topics-max"
+                            .formatted(subject, partitions, topicsMax));
+        }
+    }
+
+    private MetadataCommand commandOf(JsonObject step, boolean givesUp) {
+        String backupId = step.getString("backup");
+        return switch (step.getString("step")) {
+            case "begin" -> {
+                JsonObject cluster = step.getJsonObject("cluster");
+                yield new OperationsCommand.BeginRestore(
+                        backupId,
+                        cluster.getLong("version"),
+                        cluster.getLong("epoch_floor"),
+                        cluster.getInteger("replicas"),
+                        PartitionSnapshot.rule(cluster.getString("retention")));
+            }
+            case "begin-topics" ->
+                    new RestoreCommand.BeginTopicRestore(
+                            backupId,
+                            step.getJsonArray("topics").stream().map(String.class::cast).toList(),
+                            step.getInteger("partitions"));
+            case "abort" -> new RestoreCommand.AbortRestore(backupId);
+            case "stage" -> {
+                JsonObject snapshot = step.getJsonObject("snapshot");
+                if (metadata.view().featureLevel() < FeatureLevel.SAFEGUARDS) {
+                    snapshot.remove(PartitionSnapshot.REMOVED_HOLES);
+                }
+                Placement next =
+                        placement(
+                                snapshot.getJsonObject("settings").getInteger("replicas"),
+                                snapshot.getString("name"),
+                                0);
+                yield new OperationsCommand.StagePartition(
+                        backupId,
+                        PartitionSnapshot.read(
+                                snapshot, next, givesUp, store.clock().latestMillis()));
+            }
+            case "finish" ->
+                    new OperationsCommand.FinishRestore(
+                            backupId,
+                            step.getInteger("partitions"),
+                            step.getInteger("lost_segments"));
+            default ->
+                    throw new IllegalArgumentException(
+                            "the step must be begin, begin-topics, stage, finish or abort");
+        };
+    }
+
+    /**
+     * Restored topics keep their ids, and a deleted topic of this cluster may have had the same
+     * name and id. So no member may have data left from it.
+     */
+    private CompletionStage<Reply> begin(BackupCommand.Restore request, MetadataCommand command) {
+        return upToDate()
+                .thenCompose(
+                        view -> {
+                            if (view.restore().isPresent() || !view.topics().isEmpty()) {
+                                return propose(command);
+                            }
+                            return onAll(
+                                            List.copyOf(view.nodes().keySet()),
+                                            request,
+                                            this::checkEmptyHere,
+                                            ok -> null)
+                                    .thenCompose(empty -> propose(command));
+                        });
+    }
+
+    private CompletionStage<Void> checkEmptyHere() {
+        return store.onWorker(store::topics)
+                .thenAccept(
+                        held -> {
+                            if (!held.isEmpty()) {
+                                throw Reason.STALE_VIEW.refusal(
+                                        "it still has data of the topic %s; try again once that is removed"
+                                                .formatted(held.iterator().next()));
+                            }
+                        });
+    }
+
+    private CompletionStage<Reply> propose(MetadataCommand command) {
+        return Upgrades.propose(metadata, command).thenApply(Restores::replyTo);
+    }
+
+    private static Reply replyTo(Outcome outcome) {
+        return outcome.isApplied()
+                ? Reply.ok()
+                : Refusals.ofNewFeature(outcome, "it is safe to repeat the request");
+    }
+
+    /**
+     * Answers LOAD.
+     *
+     * @param isForwarded whether another node has chosen this one as a replica
+     */
+    public CompletionStage<Reply> load(BackupCommand.Load load, boolean isForwarded) {
+        return load(load, load, 0, isForwarded);
+    }
+
+    /** Likewise, for LOADX. */
+    public CompletionStage<Reply> load(BackupCommand.LoadCompacted request, boolean isForwarded) {
+        return load(request, request.load(), request.generation(), isForwarded);
+    }
+
+    private CompletionStage<Reply> load(
+            Command request, BackupCommand.Load load, long generation, boolean isForwarded) {
+        ClusterMetadata known = metadata.view();
+        return (isReserved(load, known) ? CompletableFuture.completedStage(known) : upToDate())
+                .thenCompose(
+                        view -> {
+                            if (!isReserved(load, view)) {
+                                throw new RefusedException(
+                                        ErrorCode.BAD_REQUEST,
+                                        "LOAD requires a restore in progress, and there is none for %s with id %d"
+                                                .formatted(load.partition(), load.topicId()));
+                            }
+                            if (generation > 0) {
+                                checkLevel("a compacted topic", view);
+                            }
+                            return isForwarded
+                                    ? loadHere(load, generation).thenApply(Loaded::toReply)
+                                    : onAll(
+                                                    placement(
+                                                                    load.replicas(),
+                                                                    load.partition(),
+                                                                    load.segment())
+                                                            .replicas(),
+                                                    request,
+                                                    () -> loadHere(load, generation),
+                                                    Loaded::in)
+                                            .thenApply(all -> Loaded.combine(all).toReply());
+                        });
+    }
+
+    /** LOAD must never write into a topic that is in use. */
+    private static boolean isReserved(BackupCommand.Load load, ClusterMetadata view) {
+        return view.restore()
+                .filter(pending -> pending.reserves(load.topicId()))
+                .filter(pending -> pending.reserves(Partition.of(load.partition()).storedName()))
+                .isPresent();
+    }
+
+    private CompletionStage<Loaded> loadHere(BackupCommand.Load load, long generation) {
+        StoredSegment segment =
+                new StoredTopic(Partition.of(load.partition()).storedName(), load.topicId())
+                        .segment(load.segment())
+                        .withGeneration(generation);
+        CompletionStage<Long> loaded;
+        try {
+            loaded = segments.load(segment, load.total(), load.offset(), load.entries());
+        } catch (IllegalArgumentException invalid) {
+            throw new RefusedException(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage()));
+        }
+        Map<Integer, String> here = Map.of(self.nodeId(), self.storeId());
+        // The snapshot has the size of a compacted segment, with the times of its whole range.
+        return loaded.thenCompose(
+                count ->
+                        count < load.total() || generation > 0
+                                ? CompletableFuture.completedStage(
+                                        new Loaded(count, here, false, Optional.empty()))
+                                : store.sizeForSeal(metadata.view(), segment, count)
+                                        .thenApply(size -> new Loaded(count, here, true, size)));
+    }
+
+    /** Every node makes the same choice while the same nodes are live, so a restore can resume. */
+    private Placement placement(int replicas, String partition, int segment) {
+        Set<Integer> live = liveNodes.get();
+        if (live.isEmpty()) {
+            throw Reason.NO_LIVE_NODE.refusal("no node is live yet; try again");
+        }
+        return ReplicaPlacement.restored(
+                metadata.view(), replicas, live, partition.hashCode() + segment);
+    }
+
+    /** Runs a request on each of the nodes, and fails if any of them refuses it. */
+    private <T> CompletionStage<List<T>> onAll(
+            List<Integer> nodes,
+            Command request,
+            Supplier<CompletionStage<T>> here,
+            Function<Reply, T> decoder) {
+        var results = new ArrayList<Future<T>>();
+        for (int node : nodes) {
+            Future<T> result =
+                    node == self.nodeId()
+                            ? Future.fromCompletionStage(here.get())
+                            : ask(node, request).map(decoder);
+            results.add(result.recover(failure -> refusedBy(node, Refusals.from(failure))));
+        }
+        return Future.join(results).map(all -> all.<T>list()).toCompletionStage();
+    }
+
+    private Future<Reply> ask(int node, Command request) {
+        return metadata.view()
+                .node(node)
+                .map(member -> peers.askNode(member, request))
+                .orElseGet(
+                        () ->
+                                Future.failedFuture(
+                                        Reason.CHANGED.refusal(
+                                                "it has left the cluster; try again")))
+                .compose(
+                        reply ->
+                                reply instanceof Reply.Err err
+                                        ? Refusals.failed(err)
+                                        : Future.succeededFuture(reply));
+    }
+
+    private static <T> Future<T> refusedBy(int node, RefusedException refusal) {
+        return Future.failedFuture(
+                refusal.withMessage("node %d: %s".formatted(node, refusal.message())));
+    }
+
+    private CompletionStage<ClusterMetadata> upToDate() {
+        return Refusals.caughtUp(metadata).map(current -> metadata.view()).toCompletionStage();
+    }
+
+    /**
+     * The result of a LOAD on one or several replicas.
+     *
+     * @param holders the store of each replica, by node
+     * @param isComplete whether the reply has a size, which only a complete segment that is not
+     *     compacted has
+     * @param size that size, if it is known
+     */
+    private record Loaded(
+            long stored,
+            Map<Integer, String> holders,
+            boolean isComplete,
+            Optional<SegmentSize> size) {
+
+        /** The sender continues where the replica with the fewest entries ends. */
+        static Loaded combine(List<Loaded> replicas) {
+            var holders = new LinkedHashMap<Integer, String>();
+            replicas.forEach(replica -> holders.putAll(replica.holders));
+            Loaded shortest = Collections.min(replicas, Comparator.comparing(Loaded::stored));
+            return new Loaded(shortest.stored, holders, shortest.isComplete, shortest.size);
+        }
+
+        Reply toReply() {
+            var replicas = new JsonArray();
+            holders.forEach(
+                    (node, store) -> replicas.add(JsonObject.of("node", node, "store", store)));
+            JsonObject json = JsonObject.of("stored", stored, "holders", replicas);
+            if (isComplete) {
+                json.put("size", size.map(PartitionSnapshot::write).orElse(null));
+            }
+            return new Reply.Json(json.encode());
+        }
+
+        static Loaded in(Reply reply) {
+            var json = new JsonObject(((Reply.Json) reply).text());
+            JsonObject holder = json.getJsonArray("holders").getJsonObject(0);
+            long stored = json.getLong("stored");
+            return new Loaded(
+                    stored,
+                    Map.of(holder.getInteger("node"), holder.getString("store")),
+                    json.containsKey("size"),
+                    Optional.ofNullable(json.getJsonObject("size"))
+                            .map(size -> PartitionSnapshot.sizeIn(size, stored)));
+        }
+    }
+}

@@ -1,0 +1,263 @@
+package io.walrus.node.operation.coordinator;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.node.operation.append.AppendResult;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.format.Payloads;
+import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.task.SerialTask;
+import io.walrus.protocol.ErrorCode;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the records of one term, in order, in the term's segment and no other. All records that
+ * wait share one write.
+ *
+ * <p>Storing a record proves that this node is still the coordinator. A reply that stores none
+ * waits for {@link #confirmed} instead. After a write has failed or its outcome is unknown, the log
+ * is broken. It accepts nothing more, and the next term finds out what was stored.
+ *
+ * <p>Any thread may call. The lock guards the fields, and is not held while a record is written or
+ * a stage is completed.
+ */
+public final class StateLog {
+
+    /** One write has at most this many bytes, unless a single record is larger. */
+    private static final int BYTES_MAX = 1 << 20;
+
+    private static final int RECORDS_MAX = 1_000;
+
+    /**
+     * A segment holds at least this multiple of its snapshot, which bounds the cost of snapshots.
+     */
+    private static final int TIMES_SNAPSHOT = 3;
+
+    private static final AppendResult.Failed UNANSWERED =
+            new AppendResult.Failed(
+                    ErrorCode.UNKNOWN,
+                    "the topic that stores the coordinator's state did not respond");
+
+    private record Waiting(Buffer record, CompletableFuture<Void> stored) {}
+
+    private final CoordinatorNode node;
+    private final StoredSegment segment;
+    private final String owner;
+    private final Runnable afterWrite;
+    private final Deque<Waiting> waiting = new ArrayDeque<>();
+    private final SerialTask writing = new SerialTask(this::writeNext);
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private @Nullable RefusedException broken;
+    private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+    private long bytes;
+    private long snapshotBytes;
+
+    /**
+     * @param afterWrite runs when a write has succeeded, and when the log breaks or ends
+     */
+    StateLog(CoordinatorNode node, StoredSegment segment, String owner, Runnable afterWrite) {
+        this.node = node;
+        this.segment = segment;
+        this.owner = owner;
+        this.afterWrite = afterWrite;
+    }
+
+    /**
+     * Queues a record, which {@link #flush} writes. Completes when it and all earlier ones are
+     * stored.
+     */
+    public synchronized CompletionStage<Void> add(Buffer record) {
+        if (broken == null) {
+            last = new CompletableFuture<>();
+            waiting.add(new Waiting(record, last));
+            bytes += record.length();
+        }
+        return stored();
+    }
+
+    /** Like {@link #add}, for records that must stay together. */
+    public synchronized CompletionStage<Void> addAll(List<Buffer> records) {
+        records.forEach(this::add);
+        return stored();
+    }
+
+    /** Like {@link #addAll}, for the first records of the segment, which hold the whole state. */
+    public synchronized CompletionStage<Void> addSnapshot(List<Buffer> records) {
+        CompletionStage<Void> stored = addAll(records);
+        snapshotBytes = bytes;
+        return stored;
+    }
+
+    /** Writes the queued records, at once or after the write in progress. */
+    public void flush() {
+        if (hasWaiting()) {
+            writing.request();
+        }
+    }
+
+    /**
+     * Writes a record that nothing builds on, unless other records are waiting. Its failure does
+     * not break the log, so an idle coordinator keeps its term when the disk is full.
+     */
+    public void offer(Buffer record) {
+        synchronized (this) {
+            if (broken != null || !last.isDone()) {
+                return;
+            }
+            bytes += record.length();
+        }
+        append(List.of(record));
+    }
+
+    /** Completes when all records that were added so far are stored. */
+    public synchronized CompletionStage<Void> stored() {
+        return broken == null ? last : CompletableFuture.failedFuture(broken);
+    }
+
+    /**
+     * Completes when what was read from the state so far may be sent to a client: all earlier
+     * records are stored, and after that this node still holds the lease. Otherwise, another
+     * coordinator may have changed the state, and the stage fails with an error that may be
+     * retried.
+     */
+    public CompletionStage<Void> confirmed() {
+        return stored().handle(
+                        (done, failure) -> {
+                            requireCoordinator();
+                            if (failure != null) {
+                                throw failure();
+                            }
+                            return null;
+                        });
+    }
+
+    /** Returns whether this node may answer from the state at this moment. */
+    public boolean isCoordinator() {
+        return !ended.isDone() && node.leads(segment);
+    }
+
+    /** Throws {@code NO_LEADER} unless this node {@linkplain #isCoordinator is the coordinator}. */
+    public void requireCoordinator() {
+        if (!isCoordinator()) {
+            throw notCoordinator(owner);
+        }
+    }
+
+    /** Returns whether the state needs a new term before it can be changed again. */
+    public synchronized boolean isBroken() {
+        return broken != null;
+    }
+
+    /** Breaks this log and ends its coordinator. A segment that is still open is rolled over. */
+    public void end() {
+        synchronized (this) {
+            broken = notCoordinator(owner);
+        }
+        ended.complete(null);
+        afterWrite.run();
+    }
+
+    /** Completes after {@link #end}, which the runtime calls when the segment is closed. */
+    public CompletionStage<Void> ended() {
+        return ended;
+    }
+
+    synchronized boolean isDiskFull() {
+        return broken != null && broken.reply().code() == ErrorCode.STORAGE_FULL;
+    }
+
+    synchronized boolean isLongerThan(long segmentBytes) {
+        return bytes > Math.max(segmentBytes, TIMES_SNAPSHOT * snapshotBytes);
+    }
+
+    static RefusedException notCoordinator(String owner) {
+        return Reason.NOT_LEADER.refusal(
+                "this node does not coordinate %s at the moment; try again".formatted(owner));
+    }
+
+    private synchronized RefusedException failure() {
+        return Objects.requireNonNull(broken);
+    }
+
+    private synchronized boolean hasWaiting() {
+        return !waiting.isEmpty();
+    }
+
+    private CompletionStage<Void> writeNext() {
+        List<Waiting> next = next();
+        if (next.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        var done = new CompletableFuture<Void>();
+        append(next.stream().map(Waiting::record).toList())
+                .whenComplete((result, failure) -> settle(next, result, done));
+        return done;
+    }
+
+    private synchronized List<Waiting> next() {
+        var next = new ArrayList<Waiting>();
+        int size = 0;
+        while (!waiting.isEmpty()
+                && next.size() < RECORDS_MAX
+                && (next.isEmpty() || size + waiting.element().record().length() <= BYTES_MAX)) {
+            size += waiting.element().record().length();
+            next.add(waiting.remove());
+        }
+        return next;
+    }
+
+    /** Names the segment and the topic's id, so that a former coordinator cannot write. */
+    private CompletionStage<AppendResult> append(List<Buffer> records) {
+        return node.append(
+                segment.topic().name(),
+                new AppendRequest(
+                        records.stream().map(Payloads::copyOf).toList(),
+                        true,
+                        true,
+                        segment.number(),
+                        ProducerSequence.NONE,
+                        segment.topic().id()));
+    }
+
+    /** The next write starts before the replies are sent, and never after a failure. */
+    private void settle(List<Waiting> written, AppendResult result, CompletableFuture<Void> done) {
+        if (result instanceof AppendResult.Stored) {
+            flush();
+            done.complete(null);
+            written.forEach(one -> one.stored().complete(null));
+        } else {
+            refuse(written, result instanceof AppendResult.Failed failed ? failed : UNANSWERED);
+            done.complete(null);
+        }
+        afterWrite.run();
+    }
+
+    /** What was written may be stored if the result says so; what still waits is not. */
+    private void refuse(List<Waiting> written, AppendResult.Failed refused) {
+        RefusedException notStored =
+                refused.code() == ErrorCode.STORAGE_FULL
+                        ? new RefusedException(refused.code(), refused.message())
+                        : notCoordinator(owner);
+        List<Waiting> unwritten;
+        synchronized (this) {
+            broken = notStored;
+            unwritten = List.copyOf(waiting);
+            waiting.clear();
+        }
+        RefusedException perhaps =
+                refused.code().mayHaveHappened()
+                        ? new RefusedException(ErrorCode.UNKNOWN, refused.message())
+                        : notStored;
+        written.forEach(one -> one.stored().completeExceptionally(perhaps));
+        unwritten.forEach(one -> one.stored().completeExceptionally(notStored));
+    }
+}

@@ -1,0 +1,56 @@
+package io.walrus.node.operation.coordinator;
+
+import io.walrus.node.task.FailureLog;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Counts the heap that the states of one kind of coordinator use together on a node. Thread-safe.
+ */
+public final class StateMemory {
+
+    /** A state of this size may always grow, so that a large one does not stop the others. */
+    private static final long SMALL_STATE_BYTES = 256 << 10;
+
+    private final long bytesMax;
+    private final AtomicLong usedBytes = new AtomicLong();
+    private final FailureLog full = new FailureLog(() -> "growing the state of coordinators");
+    private final String whenFull;
+    private volatile Runnable whenBelowLimit = () -> {};
+
+    /**
+     * @param whenFull is logged at the limit, and tells an operator what to do
+     */
+    public StateMemory(long bytesMax, String whenFull) {
+        this.bytesMax = bytesMax;
+        this.whenFull = whenFull;
+    }
+
+    /** For coordinators that enforce a limit of their own. */
+    public static StateMemory unlimited() {
+        return new StateMemory(Long.MAX_VALUE, "");
+    }
+
+    /** Sets what runs each time that the use falls below the limit. It must not block. */
+    public void whenBelowLimit(Runnable listener) {
+        whenBelowLimit = listener;
+    }
+
+    /** Returns whether a state of this size may grow. */
+    public boolean mayGrow(long bytes) {
+        return bytes < SMALL_STATE_BYTES || Math.max(bytes, usedBytes.get()) < bytesMax;
+    }
+
+    /** Records that a state has grown or shrunk by this many bytes. */
+    void add(long bytes) {
+        long used = usedBytes.addAndGet(bytes);
+        if (used < bytesMax) {
+            full.succeeded();
+            if (used - bytes >= bytesMax) {
+                whenBelowLimit.run();
+            }
+        } else {
+            full.failed(
+                    "the limit of %d MiB is reached, so %s".formatted(bytesMax >> 20, whenFull));
+        }
+    }
+}

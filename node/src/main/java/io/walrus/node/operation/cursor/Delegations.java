@@ -1,0 +1,227 @@
+package io.walrus.node.operation.cursor;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.Delegation;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicKind;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.operation.coordinator.CoordinatorRuntime;
+import io.walrus.node.operation.coordinator.StateLog;
+import io.walrus.node.operation.coordinator.StateMachine;
+import io.walrus.node.operation.coordinator.StateMemory;
+import io.walrus.node.operation.coordinator.Terms;
+import io.walrus.node.operation.topic.NewTopic;
+import io.walrus.node.operation.topic.StateReplicas;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Router;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Delegates busy cursors, and reaches their coordinators on any node. A delegation costs two Raft
+ * writes, so a cursor that rarely moves stays in the metadata.
+ *
+ * <p>Any thread may call; nothing blocks. The lock guards {@link #streaks}.
+ */
+public final class Delegations {
+
+    private static final Terms.Limits LIMITS = new Terms.Limits(1 << 20, 1_000, 5_000);
+
+    private static final int STREAK_COMMITS = 8;
+
+    /** Leaves a SEEK time to follow the release that it has asked for. */
+    private static final long STREAK_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private static final long STREAK_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final int STREAKS_MAX = 10_000;
+
+    /** The recent commits of a cursor that this node has written through Raft. */
+    private record Streak(long startNanos, int commits) {}
+
+    private final MetadataService metadata;
+    private final Router router;
+    private final DataPlane plane;
+    private final CoordinatorRuntime runtime;
+    private final Scheduler clock;
+    private final boolean syncsEachAppend;
+    private final Terms<CursorCoordinator> terms;
+    private final Machine machine = new Machine();
+    private final Map<Delegation.Cursor, Streak> streaks = new HashMap<>();
+
+    public Delegations(
+            MetadataService metadata,
+            Router router,
+            DataPlane plane,
+            CoordinatorRuntime runtime,
+            Scheduler clock,
+            boolean syncsEachAppend) {
+        this.metadata = metadata;
+        this.router = router;
+        this.plane = plane;
+        this.runtime = runtime;
+        this.clock = clock;
+        this.syncsEachAppend = syncsEachAppend;
+        // The metadata limits the number of delegations.
+        this.terms = runtime.newTerms(LIMITS, StateMemory.unlimited());
+        Delegation.COORDINATORS.forEach(topic -> terms.keepLoaded(topic, machine));
+    }
+
+    /** Answers CURSCALL on the leader of a partition of the internal topic. */
+    public Future<Reply> answer(TopicMetadata topic, RecordCommand.CursorCall call) {
+        if (topic.kind() != TopicKind.CURSORS) {
+            return Future.failedFuture(
+                    new RefusedException(
+                            ErrorCode.BAD_REQUEST,
+                            "expected a partition of %s, got %s"
+                                    .formatted(TopicKind.CURSORS_TOPIC, topic.name())));
+        }
+        Future<Void> current =
+                metadata.view().mayAppearLater(call.delegation())
+                        ? Refusals.caughtUp(metadata)
+                        : Future.succeededFuture();
+        return current.compose(
+                        ready -> Future.fromCompletionStage(terms.coordinator(topic, machine)))
+                .compose(coordinator -> coordinator.answer(call));
+    }
+
+    /**
+     * Counts a commit that went through Raft. If a delegation fails, the next streak tries again.
+     */
+    void onCommitted(Delegation.Cursor cursor) {
+        ClusterMetadata view = metadata.view();
+        if (!syncsEachAppend
+                || view.featureLevel() < FeatureLevel.RECOVERY
+                || !completesStreak(cursor)) {
+            return;
+        }
+        Future<Boolean> exists =
+                view.topic(TopicKind.CURSORS_TOPIC).isPresent()
+                        ? Future.succeededFuture(false)
+                        : plane.create(
+                                new NewTopic(
+                                        TopicKind.CURSORS_TOPIC,
+                                        Delegation.COORDINATORS.size(),
+                                        StateReplicas.ofShared(view, TopicKind.CURSORS_TOPIC)));
+        exists.onSuccess(isNew -> call(coordinatorFor(cursor), cursor, 0, 0, false));
+    }
+
+    private synchronized boolean completesStreak(Delegation.Cursor cursor) {
+        long now = clock.nanoTime();
+        Streak last = streaks.remove(cursor);
+        Streak next =
+                last == null || now - last.startNanos() > STREAK_NANOS_MAX
+                        ? new Streak(now, 1)
+                        : new Streak(last.startNanos(), last.commits() + 1);
+        if (next.commits() >= STREAK_COMMITS && now - next.startNanos() >= STREAK_NANOS_MIN) {
+            return true;
+        }
+        if (streaks.size() >= STREAKS_MAX) {
+            streaks.clear();
+        }
+        streaks.put(cursor, next);
+        return false;
+    }
+
+    /** Prefers this node, so that its client's commits need not be forwarded. */
+    private String coordinatorFor(Delegation.Cursor cursor) {
+        List<String> local =
+                metadata.view().partitionsOf(TopicKind.CURSORS_TOPIC).stream()
+                        .filter(runtime::isLedHere)
+                        .map(TopicMetadata::name)
+                        .toList();
+        List<String> choices = local.isEmpty() ? Delegation.COORDINATORS : local;
+        return choices.get(
+                Math.floorMod(cursor.topicId() + cursor.name().hashCode(), choices.size()));
+    }
+
+    /**
+     * Moves a cursor within its segment unless it is further ahead, so the offset 0 only reads it.
+     *
+     * @return its position afterwards, or empty if the delegation has ended, which the view then
+     *     shows
+     */
+    Future<Optional<CursorPosition>> advance(Delegation held, long offset) {
+        return call(held.coordinator(), held.cursor(), held.number(), offset, false);
+    }
+
+    /** Ends a delegation, and completes when the view shows that. */
+    Future<?> release(Delegation held) {
+        return call(held.coordinator(), held.cursor(), held.number(), 0, true);
+    }
+
+    private Future<Optional<CursorPosition>> call(
+            String coordinator,
+            Delegation.Cursor cursor,
+            long number,
+            long offset,
+            boolean releases) {
+        var call =
+                new RecordCommand.CursorCall(
+                        coordinator,
+                        cursor.topic(),
+                        cursor.topicId(),
+                        cursor.name(),
+                        number,
+                        offset,
+                        releases);
+        return router.call(call, ReplyCodecs.VERBATIM)
+                .recover(
+                        failure ->
+                                Refusals.from(failure).code() == ErrorCode.NO_TOPIC
+                                        ? Future.succeededFuture(Reply.empty())
+                                        : Future.failedFuture(failure))
+                .compose(this::positionIn);
+    }
+
+    private Future<Optional<CursorPosition>> positionIn(Reply reply) {
+        return reply instanceof Reply.Place at
+                ? Future.succeededFuture(Optional.of(new CursorPosition(at.segment(), at.offset())))
+                : Refusals.caughtUp(metadata).map(Optional.empty());
+    }
+
+    private final class Machine implements StateMachine<Map<Long, Long>, CursorCoordinator> {
+
+        @Override
+        public String owner() {
+            return "the named cursors in " + TopicKind.CURSORS_TOPIC;
+        }
+
+        @Override
+        public String acceptLoss() {
+            return "'walrus cluster accept-loss'";
+        }
+
+        @Override
+        public String resetAdvice() {
+            return "To resume all named cursors from their last checkpoints, run 'walrus topic delete %s --yes'"
+                    .formatted(TopicKind.CURSORS_TOPIC);
+        }
+
+        @Override
+        public Replay<Map<Long, Long>> newReplay() {
+            return new CursorOffsets();
+        }
+
+        @Override
+        public CompletionStage<CursorCoordinator> start(
+                Loaded<Map<Long, Long>> loaded, StateLog log) {
+            return CompletableFuture.completedStage(
+                    new CursorCoordinator(metadata, loaded, log, clock, syncsEachAppend));
+        }
+    }
+}

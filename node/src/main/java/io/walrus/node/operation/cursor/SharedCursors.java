@@ -1,0 +1,232 @@
+package io.walrus.node.operation.cursor;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.ReadRule;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
+import io.walrus.node.operation.read.TopicReads;
+import io.walrus.node.segment.Rollover;
+import io.walrus.node.segment.replica.Replication;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.write.WriteGate;
+import io.walrus.node.task.PendingSets;
+import io.walrus.node.task.Ticker;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The shared cursors of all topics on this node. A topic that is deleted and created again has a
+ * new one.
+ */
+public final class SharedCursors implements Rollover.Cursors {
+
+    /** The cursor of the latest topic that had a name. */
+    private record Held(StoredTopic topic, SharedCursor cursor) {}
+
+    private final MetadataService metadata;
+    private final Replication replicas;
+    private final WriteGate gate;
+    private final TopicReads reads;
+    private final ReadRule nodeRule;
+    private final Map<String, Held> cursors = new ConcurrentHashMap<>();
+    private final Ticker ticker = new Ticker(this::settle);
+
+    /** Cursors with entries given out beyond the stored position. */
+    private final Set<StoredTopic> behind = ConcurrentHashMap.newKeySet();
+
+    /** Frozen cursors. */
+    private final Set<StoredTopic> frozen = ConcurrentHashMap.newKeySet();
+
+    /**
+     * @param nodeRule the read rule of topics that have none of their own
+     */
+    public SharedCursors(
+            MetadataService metadata,
+            Replication replicas,
+            WriteGate gate,
+            TopicReads reads,
+            ReadRule nodeRule) {
+        this.nodeRule = nodeRule;
+        this.metadata = metadata;
+        this.replicas = replicas;
+        this.gate = gate;
+        this.reads = reads;
+    }
+
+    /** Runs while a cursor is frozen, or ahead of its stored position. */
+    public Ticker ticker() {
+        return ticker;
+    }
+
+    public SharedCursor of(StoredTopic topic) {
+        SharedCursor cursor = find(topic);
+        return cursor == null ? create(topic) : cursor;
+    }
+
+    private @Nullable SharedCursor find(StoredTopic topic) {
+        Held held = cursors.get(topic.name());
+        return held != null && held.topic().id() == topic.id() ? held.cursor() : null;
+    }
+
+    /** The cursor of a deleted topic is not kept, and refuses all of its readers. */
+    private SharedCursor create(StoredTopic topic) {
+        var made =
+                new Held(
+                        topic,
+                        new SharedCursor(
+                                sourceOf(topic),
+                                () -> isAtLeastOnce(topic),
+                                () -> watch(behind, topic)));
+        Held other;
+        while ((other = cursors.putIfAbsent(topic.name(), made)) != null) {
+            if (other.topic().id() >= topic.id()) {
+                return (other.topic().equals(topic) ? other : made).cursor();
+            }
+            forget(other);
+        }
+        // The deletion may have been reported before the cursor existed.
+        forgetIfDeleted(made, metadata.view());
+        return made.cursor();
+    }
+
+    private void watch(Set<StoredTopic> pending, StoredTopic topic) {
+        pending.add(topic);
+        ticker.request();
+    }
+
+    private boolean isAtLeastOnce(StoredTopic topic) {
+        ReadRule rule = known(topic).map(TopicMetadata::reads).orElse(ReadRule.AS_NODE);
+        return (rule == ReadRule.AS_NODE ? nodeRule : rule) == ReadRule.AT_LEAST_ONCE;
+    }
+
+    /** Stores the positions of all at-least-once cursors now, and completes once all were tried. */
+    public CompletionStage<Void> storeAll() {
+        // A cursor stores its position before any move, even one that changes nothing.
+        return CompletableFuture.allOf(
+                cursors.values().stream()
+                        .filter(held -> isAtLeastOnce(held.topic()))
+                        .map(
+                                held ->
+                                        held.cursor()
+                                                .move(() -> CompletableFuture.completedStage(true))
+                                                .toCompletableFuture())
+                        .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Stores positions that are behind, and refuses readers of frozen cursors whose time is up. */
+    private boolean settle() {
+        for (StoredTopic topic : PendingSets.takeAll(behind)) {
+            Optional.ofNullable(find(topic)).ifPresent(SharedCursor::settle);
+        }
+        for (StoredTopic topic : frozen) {
+            Optional.ofNullable(find(topic))
+                    .ifPresentOrElse(SharedCursor::refuseExpired, () -> frozen.remove(topic));
+        }
+        return !frozen.isEmpty();
+    }
+
+    /**
+     * Moves the topic's recovery to the front of the queue, if its readers have to wait for one.
+     */
+    public void hurryRecovery(TopicMetadata topic) {
+        if (CursorSource.firstUncounted(topic).isPresent()) {
+            replicas.hurry(topic.name());
+        }
+    }
+
+    private CursorSource sourceOf(StoredTopic topic) {
+        return new CursorSource(
+                topic,
+                metadata::view,
+                () -> ownsCursor(topic),
+                reads::collect,
+                new TopicCursor(topic));
+    }
+
+    /** Where the shared cursor stands; fails unless this node owns it. */
+    public CompletionStage<CursorPosition> position(StoredTopic topic) {
+        CursorSource source = sourceOf(topic);
+        return source.cursor(source.term());
+    }
+
+    /** Removes the cursors of deleted topics and answers their readers. */
+    public void forgetDeleted(ViewChange change) {
+        for (String name : change.topics().orElseGet(cursors::keySet)) {
+            Held held = cursors.get(name);
+            if (held != null) {
+                forgetIfDeleted(held, change.view());
+            }
+        }
+    }
+
+    private void forgetIfDeleted(Held held, ClusterMetadata view) {
+        if (held.topic().isDeletedIn(view)) {
+            forget(held);
+        }
+    }
+
+    private void forget(Held held) {
+        cursors.remove(held.topic().name(), held);
+        held.cursor().thaw(Integer.MAX_VALUE);
+    }
+
+    @Override
+    public CompletionStage<Void> freeze(StoredSegment segment) {
+        SharedCursor cursor = of(segment.topic());
+        watch(frozen, segment.topic());
+        return cursor.freeze(segment.number());
+    }
+
+    @Override
+    public void thaw(StoredSegment segment) {
+        frozen.remove(segment.topic());
+        SharedCursor cursor = find(segment.topic());
+        if (cursor != null && !cursor.thaw(segment.number())) {
+            watch(frozen, segment.topic());
+        }
+    }
+
+    private Optional<TopicMetadata> known(StoredTopic topic) {
+        return topic.knownIn(metadata.view());
+    }
+
+    private boolean ownsCursor(StoredTopic topic) {
+        return known(topic)
+                .map(TopicMetadata::lastSegment)
+                .filter(last -> last.state() == SegmentState.OPEN)
+                .map(
+                        last ->
+                                gate.mayWrite(
+                                        new SegmentId(topic.name(), last.number()), last.epoch()))
+                .orElse(false);
+    }
+
+    /** The stored position of a topic's shared cursor. */
+    private final class TopicCursor implements CursorSource.CursorStore {
+        private final StoredTopic topic;
+
+        TopicCursor(StoredTopic topic) {
+            this.topic = topic;
+        }
+
+        @Override
+        public CompletionStage<CursorPosition> place(int term) {
+            return replicas.cursor(topic, term);
+        }
+
+        @Override
+        public CompletionStage<Void> move(int term, CursorPosition place) {
+            return replicas.moveCursor(topic, term, place);
+        }
+    }
+}

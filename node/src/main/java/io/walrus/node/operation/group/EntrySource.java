@@ -1,0 +1,61 @@
+package io.walrus.node.operation.group;
+
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.operation.read.EntryCollector;
+import io.walrus.node.operation.read.EntryForm;
+import io.walrus.node.operation.read.ReadBatch;
+import io.walrus.node.operation.read.TopicReads;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Reads entries of one topic, on whichever node has them. A group's own state is read as plain
+ * payloads, and everything else as encoded {@link io.walrus.protocol.StoredRecord}s.
+ */
+@FunctionalInterface
+public interface EntrySource {
+
+    /** The maximum number of entries that a group reads at once. */
+    int ENTRIES_MAX = 2_000;
+
+    /** The maximum number of bytes that a group reads at once, unless a single entry is larger. */
+    int BYTES_MAX = 1 << 20;
+
+    /**
+     * Reads like {@link TopicReads#collect}. Only a segment that an operator has given up ends a
+     * read as lost. At a missing one, the read fails with {@code NO_LEADER}, so the group waits.
+     */
+    CompletionStage<ReadBatch> read(CursorPosition from, int entriesMax, int bytesMax);
+
+    /** Returns the source for one incarnation of a topic. */
+    static EntrySource of(
+            TopicReads reads, MetadataService metadata, StoredTopic topic, EntryForm form) {
+        return (from, entriesMax, bytesMax) -> {
+            Optional<TopicMetadata> known = topic.knownIn(metadata.view());
+            if (known.isEmpty()) {
+                return CompletableFuture.failedStage(
+                        new RefusedException(Reply.Err.unknownTopic(topic.name())));
+            }
+            // Unlike READ, a group passes a segment that was given up before its seal as empty.
+            CursorPosition start = TopicReads.skipSealedEnds(known.get(), from);
+            return reads.collect(known.get(), start, EntryCollector.of(form, entriesMax, bytesMax))
+                    .exceptionallyCompose(
+                            failure -> {
+                                Reply.Err err = Refusals.of(failure);
+                                return CompletableFuture.failedStage(
+                                        err.code() == ErrorCode.GONE
+                                                ? Reason.PEER_UNAVAILABLE.refusal(err.message())
+                                                : failure);
+                            });
+        };
+    }
+}

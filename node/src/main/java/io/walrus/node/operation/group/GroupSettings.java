@@ -1,0 +1,20 @@
+package io.walrus.node.operation.group;
+
+/**
+ * What the owner of a group has chosen.
+ *
+ * @param maxDeliveries after so many deliveries without an acknowledgement an entry becomes a dead
+ *     letter; 0: never
+ * @param deadLetters the topic that gets them
+ */
+record GroupSettings(int maxDeliveries, String deadLetters) {
+
+    static GroupSettings of(GroupReport report) {
+        return new GroupSettings(report.maxDeliveries(), report.deadLetterTopic());
+    }
+
+    /** Whether an entry that was delivered so often is not delivered again. */
+    boolean isExhausted(int deliveries) {
+        return maxDeliveries > 0 && deliveries >= maxDeliveries;
+    }
+}

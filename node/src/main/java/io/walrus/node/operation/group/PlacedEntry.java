@@ -1,0 +1,47 @@
+package io.walrus.node.operation.group;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.TopicRecord;
+
+/**
+ * An entry and its packed place. The entry stays encoded, because most requests only copy it.
+ *
+ * @param stored an encoded {@link StoredRecord}
+ * @param key the {@link EntryKey} of a new entry in a group that is ordered by key, and otherwise
+ *     {@link KeyQueues#NO_KEY}
+ */
+record PlacedEntry(long place, Buffer stored, int key) {
+
+    private static final int FLAGS_AT = StoredRecord.PREFIX_BYTES;
+
+    PlacedEntry(long place, Buffer stored) {
+        this(place, stored, KeyQueues.NO_KEY);
+    }
+
+    TopicRecord record() {
+        return StoredRecord.decode(stored).record();
+    }
+
+    /** The value, as TAKE returns it. */
+    Buffer payload() {
+        return flags() == 0 ? stored.slice(FLAGS_AT + 1, stored.length()) : record().payload();
+    }
+
+    /** The size that counts towards the byte limit of a read: the payload or encoded record. */
+    int bytes() {
+        return stored.length() - FLAGS_AT - (flags() == 0 ? 1 : 0);
+    }
+
+    /** The time before which the entry must not be delivered, or {@link TopicRecord#NO_TIME}. */
+    long notBeforeMillis() {
+        return (flags() & RecordFormat.NOT_BEFORE) == 0
+                ? TopicRecord.NO_TIME
+                : record().notBeforeMillis();
+    }
+
+    private int flags() {
+        return stored.getByte(FLAGS_AT);
+    }
+}

@@ -1,0 +1,206 @@
+package io.walrus.node.operation.kafkagroup;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.protocol.Partition;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored state of the groups in one partition of the offsets topic: the latest record for each
+ * item. Any thread may call; the lock guards all fields.
+ */
+public final class OffsetsState {
+
+    /** The heap that an item needs besides its content, here and in Kafka's coordinator. */
+    private static final int ITEM_BYTES = 500;
+
+    private static final class Group {
+        /** In the order of their last change, as in a log that Kafka has compacted. */
+        final Map<Buffer, StateRecord.Membership> membership = new LinkedHashMap<>();
+
+        final Map<String, Map<Integer, CommittedOffset>> offsetsByTopic = new LinkedHashMap<>();
+    }
+
+    private final Map<String, Group> groups = new LinkedHashMap<>();
+
+    /** Apart from the groups, because a config neither creates a group nor ends with it. */
+    private final Map<String, Map<String, String>> configsByGroup = new LinkedHashMap<>();
+
+    private final PendingOffsets pending = new PendingOffsets();
+    private long bytes;
+
+    OffsetsState() {}
+
+    synchronized void apply(List<StateRecord> change) {
+        for (StateRecord record : change) {
+            pending.apply(record).forEach(this::applyToGroup);
+            if (record instanceof StateRecord.Config config) {
+                configure(config);
+            } else if (!(record instanceof StateRecord.Pending
+                    || record instanceof StateRecord.Ended)) {
+                applyToGroup(record);
+            }
+        }
+    }
+
+    private void applyToGroup(StateRecord record) {
+        Group group = groups.computeIfAbsent(record.group(), name -> new Group());
+        StateRecord replaced = apply(group, record);
+        bytes += bytesOf(record) - (replaced == null ? 0 : bytesOf(replaced));
+        if (group.membership.isEmpty() && group.offsetsByTopic.isEmpty()) {
+            groups.remove(record.group());
+        }
+    }
+
+    private void configure(StateRecord.Config config) {
+        var configs = new TreeMap<>(configsOf(config.group()));
+        int countBefore = configs.size();
+        configs.compute(config.name(), (name, before) -> config.value());
+        bytes += (configs.size() - countBefore) * (ITEM_BYTES + 2L * config.group().length());
+        configsByGroup.compute(
+                config.group(),
+                (group, before) -> configs.isEmpty() ? null : Collections.unmodifiableMap(configs));
+    }
+
+    /** Returns the record that this one replaces. */
+    private static @Nullable StateRecord apply(Group group, StateRecord record) {
+        if (record instanceof CommittedOffset commit) {
+            return group.offsetsByTopic
+                    .computeIfAbsent(commit.partition().topic(), topic -> new HashMap<>())
+                    .put(commit.partition().index(), commit);
+        }
+        if (record instanceof StateRecord.Membership membership) {
+            StateRecord replaced = group.membership.remove(membership.key());
+            if (membership.value() != null) {
+                group.membership.put(membership.key(), membership);
+            }
+            return replaced;
+        }
+        Partition partition = ((StateRecord.OffsetRemoved) record).partition();
+        Map<Integer, CommittedOffset> offsets = group.offsetsByTopic.get(partition.topic());
+        if (offsets == null) {
+            return null;
+        }
+        StateRecord replaced = offsets.remove(partition.index());
+        if (offsets.isEmpty()) {
+            group.offsetsByTopic.remove(partition.topic());
+        }
+        return replaced;
+    }
+
+    static long bytesOf(StateRecord record) {
+        if (record instanceof CommittedOffset commit) {
+            return bytesOfOffset(commit.group(), commit.partition().topic(), commit.metadata());
+        }
+        return record instanceof StateRecord.Membership membership && membership.value() != null
+                ? ITEM_BYTES + 4L * (membership.key().length() + membership.value().length())
+                : 0;
+    }
+
+    /** Estimates the heap that one committed offset needs. */
+    public static long bytesOfOffset(String group, String topic, String metadata) {
+        return ITEM_BYTES + 2L * (group.length() + topic.length() + metadata.length());
+    }
+
+    /** Returns the estimated size of this state on the heap. */
+    public synchronized long bytes() {
+        return bytes + pending.bytes();
+    }
+
+    public synchronized boolean isEmpty() {
+        return groups.isEmpty() && pending.transactions().isEmpty();
+    }
+
+    /** Returns whether a group has a stored membership or a committed offset. */
+    public synchronized boolean contains(String group) {
+        return groups.containsKey(group);
+    }
+
+    /** Returns the records that rebuild this state, with each group's membership first. */
+    public synchronized List<StateRecord> records() {
+        var records = new ArrayList<StateRecord>();
+        for (Group group : groups.values()) {
+            records.addAll(group.membership.values());
+            group.offsetsByTopic.values().forEach(offsets -> records.addAll(offsets.values()));
+        }
+        configsByGroup.forEach(
+                (group, configs) ->
+                        configs.forEach(
+                                (name, value) ->
+                                        records.add(new StateRecord.Config(group, name, value))));
+        records.addAll(pendingRecords());
+        return records;
+    }
+
+    synchronized List<StateRecord> pendingRecords() {
+        return pending.records();
+    }
+
+    /** Returns the configs that are set on a group, as an immutable map. */
+    public synchronized Map<String, String> configsOf(String group) {
+        return configsByGroup.getOrDefault(group, Map.of());
+    }
+
+    synchronized List<String> groupsWithConfigs() {
+        return List.copyOf(configsByGroup.keySet());
+    }
+
+    /** Returns a new set of the topics in which a group has committed or pending offsets. */
+    public synchronized Set<String> topicsOf(String group) {
+        var topics = new HashSet<>(pending.topicsOf(group));
+        Group found = groups.get(group);
+        if (found != null) {
+            topics.addAll(found.offsetsByTopic.keySet());
+        }
+        return topics;
+    }
+
+    /** Returns the existing topics in which each group has committed offsets. */
+    public synchronized Map<String, List<String>> topicsByGroup(ClusterMetadata view) {
+        var all = new LinkedHashMap<String, List<String>>();
+        groups.forEach(
+                (name, group) ->
+                        all.put(
+                                name,
+                                group.offsetsByTopic.entrySet().stream()
+                                        .filter(
+                                                topic ->
+                                                        topic.getValue().values().stream()
+                                                                .anyMatch(
+                                                                        offset ->
+                                                                                !offset.isDeletedIn(
+                                                                                        view)))
+                                        .map(Map.Entry::getKey)
+                                        .toList()));
+        return all;
+    }
+
+    public synchronized Optional<CommittedOffset> offset(String group, Partition partition) {
+        return Optional.ofNullable(groups.get(group))
+                .map(found -> found.offsetsByTopic.get(partition.topic()))
+                .map(offsets -> offsets.get(partition.index()));
+    }
+
+    synchronized List<CommittedOffset> offsetsIn(Partition partition) {
+        return groups.keySet().stream()
+                .flatMap(group -> offset(group, partition).stream())
+                .toList();
+    }
+
+    synchronized List<CommittedOffset> offsets() {
+        return groups.values().stream()
+                .flatMap(group -> group.offsetsByTopic.values().stream())
+                .flatMap(offsets -> offsets.values().stream())
+                .toList();
+    }
+}

@@ -1,0 +1,222 @@
+package io.walrus.node.operation.kafkagroup;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.operation.coordinator.Coordinator;
+import io.walrus.node.operation.coordinator.StateLog;
+import io.walrus.node.operation.kafkagroup.PendingOffsets.OffsetKey;
+import io.walrus.node.operation.transaction.participant.Enlistments;
+import io.walrus.node.operation.transaction.participant.Participants;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.producer.InTransaction;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.TransactionalProducer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * One partition of the offsets topic during one term. A change takes effect in its state only once
+ * it is stored. Any thread may call; the lock keeps the changes in order.
+ *
+ * <p>Each rollover moves the coordinator, so these segments ignore the size limits of the node.
+ * They end at 32 MiB, or at three times the size of the snapshot if that is more.
+ */
+public final class StoredOffsets implements Coordinator {
+
+    private final int index;
+    private final OffsetsState state;
+    private final StateLog log;
+    private final KafkaPorts ports;
+    private final StoredTopic topic;
+    private final Enlistments enlistments;
+
+    /** Unlike those of the state, these include the changes that are still being written. */
+    private final PendingOffsets pending = new PendingOffsets();
+
+    /**
+     * What markers have committed since {@link #takeCommitted}; at most one for each stored offset.
+     */
+    private final Map<OffsetKey, CommittedOffset> untaken = new LinkedHashMap<>();
+
+    private CompletionStage<Void> applied = CompletableFuture.completedStage(null);
+
+    StoredOffsets(
+            TopicMetadata topic,
+            OffsetsState state,
+            StateLog log,
+            KafkaPorts ports,
+            Participants participants) {
+        this.index = topic.partition();
+        this.topic = StoredTopic.of(topic);
+        this.state = state;
+        this.log = log;
+        this.ports = ports;
+        this.enlistments = participants.newEnlistments(this.topic);
+        state.pendingRecords().forEach(pending::apply);
+    }
+
+    /** Returns the number of this partition. */
+    public int index() {
+        return index;
+    }
+
+    /** Returns the state without the changes that are still being written. */
+    public OffsetsState state() {
+        return state;
+    }
+
+    /** Returns the term's log. Changes must go through {@link #write}. */
+    public StateLog log() {
+        return log;
+    }
+
+    /**
+     * Writes a change after all earlier ones. Completes when it is replicated and {@link #state}
+     * includes it. After a failure, the change may or may not be stored.
+     */
+    public CompletionStage<Void> write(List<StateRecord> change) {
+        return flushed(queue(change));
+    }
+
+    /** Returns the producer's transaction; see {@link Enlistments#enlist}. */
+    public CompletionStage<InTransaction.Enlisted> enlist(
+            TransactionalProducer producer, boolean joins) {
+        return enlistments.enlist(producer, joins);
+    }
+
+    /**
+     * Like {@link #write}, for a transaction's offsets. Fails with {@code NO_LEADER} after its
+     * marker.
+     */
+    public CompletionStage<Void> writePending(
+            InTransaction.Enlisted enlisted, List<CommittedOffset> offsets) {
+        List<StateRecord> change =
+                offsets.stream()
+                        .<StateRecord>map(
+                                offset -> new StateRecord.Pending(enlisted.transaction(), offset))
+                        .toList();
+        CompletionStage<Void> done;
+        synchronized (this) {
+            done =
+                    enlisted.isOpen().getAsBoolean()
+                            ? queue(change)
+                            : CompletableFuture.failedStage(
+                                    Reason.CHANGED.refusal(
+                                            "the transaction has just ended; try again"));
+        }
+        return flushed(done);
+    }
+
+    /** See {@link Participants.Kind#end}. */
+    CompletionStage<Void> end(InTransaction.Marker marker) {
+        CompletionStage<Void> done;
+        synchronized (this) {
+            enlistments.end(marker.transaction());
+            done =
+                    pending.transactions().contains(marker.transaction())
+                            ? queue(
+                                    List.of(
+                                            new StateRecord.Ended(
+                                                    marker.transaction(), marker.commits())))
+                            : confirmed();
+        }
+        return flushed(done);
+    }
+
+    private synchronized CompletionStage<Void> queue(List<StateRecord> wanted) {
+        List<StateRecord> change = wanted.stream().filter(record -> !isOutdated(record)).toList();
+        for (StateRecord record : change) {
+            pending.apply(record).forEach(offset -> untaken.put(OffsetKey.of(offset), offset));
+            if (record instanceof CommittedOffset offset) {
+                untaken.remove(OffsetKey.of(offset));
+            }
+        }
+        CompletionStage<Void> stored = log.addAll(StateFormat.encode(change));
+        // Two writes may report on different threads, but must be applied in order.
+        applied = applied.thenCompose(before -> stored).thenRun(() -> state.apply(change));
+        return applied;
+    }
+
+    /** The expiry of an old offset must not remove the one that a marker has just committed. */
+    private boolean isOutdated(StateRecord record) {
+        return record instanceof StateRecord.OffsetRemoved removed
+                && untaken.containsKey(new OffsetKey(removed.group(), removed.partition()));
+    }
+
+    private CompletionStage<Void> flushed(CompletionStage<Void> queued) {
+        log.flush();
+        return queued;
+    }
+
+    /**
+     * Returns the offsets that markers have committed since the last call, and that no write has
+     * replaced. The Kafka listener's copy of the state gets every other change before it is
+     * written.
+     */
+    public synchronized List<CommittedOffset> takeCommitted() {
+        List<CommittedOffset> taken = List.copyOf(untaken.values());
+        untaken.clear();
+        return taken;
+    }
+
+    /** Returns whether no transaction can change an offset, or has since {@link #takeCommitted}. */
+    public synchronized boolean isStable(String group, Partition partition) {
+        var key = new OffsetKey(group, partition);
+        return !pending.contains(key) && !untaken.containsKey(key);
+    }
+
+    synchronized List<Participants.Pending> pending() {
+        return pending.transactions().stream()
+                .map(transaction -> new Participants.Pending(topic, transaction))
+                .toList();
+    }
+
+    /** Like {@link StateLog#confirmed}, but waits until {@link #state} has the earlier changes. */
+    public synchronized CompletionStage<Void> confirmed() {
+        return applied.thenRun(log::requireCoordinator);
+    }
+
+    @Override
+    public List<Buffer> snapshot() {
+        return StateFormat.encode(state.records());
+    }
+
+    /** No event reports that a node with a Kafka port is live again. */
+    @Override
+    public long tick() {
+        return ports.areOnlyElsewhere() ? 0 : IDLE;
+    }
+
+    /** Rollovers rotate through the live nodes, so they reach one that has a Kafka port. */
+    @Override
+    public boolean wantsRollover() {
+        return ports.areOnlyElsewhere() && ports.isAnyLive();
+    }
+
+    @Override
+    public long stateBytes() {
+        return state.bytes();
+    }
+
+    /** The Kafka ports of the cluster, as this node sees them. */
+    record KafkaPorts(int self, MetadataService metadata, Supplier<Set<Integer>> liveNodes) {
+
+        boolean areOnlyElsewhere() {
+            ClusterMetadata view = metadata.view();
+            return !view.kafkaAddresses().isEmpty() && view.kafkaAddress(self).isEmpty();
+        }
+
+        boolean isAnyLive() {
+            ClusterMetadata view = metadata.view();
+            return liveNodes.get().stream().anyMatch(id -> view.kafkaAddress(id).isPresent());
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package io.walrus.node.operation.read;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.read.ReadResult;
+import io.walrus.node.storage.read.ReadResult.Stop;
+import io.walrus.node.storage.read.RecordSink;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.StoredRecord;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Copies the entries of one read into a {@link ReadBatch}: the first, and as many more as fit. */
+public final class EntryCollector implements RecordSink {
+
+    private static final int INITIAL_CAPACITY = 16;
+
+    private final EntryForm form;
+    private final int entriesMax;
+    private final int bytesMax;
+    private final Reach reach;
+    private final List<Buffer> entries = new ArrayList<>();
+    private long[] offsets;
+    private long bytes;
+    private Isolation isolation = Isolation.COMMITTED;
+    private Set<Long> skipped = Set.of();
+    private long baseOffset = StoredRecord.NO_OFFSET;
+
+    /** The view that gives the entries their places; without one, they keep the stored offsets. */
+    private @Nullable TopicMetadata topic;
+
+    private @Nullable SegmentMetadata compacted;
+
+    /** The part of the entries, if their segment is compacted. */
+    private @Nullable SegmentPart part;
+
+    private EntryCollector(EntryForm form, int entriesMax, int bytesMax, Reach reach) {
+        this.form = form;
+        this.entriesMax = Math.min(entriesMax, Command.BATCH_ENTRIES_MAX);
+        this.bytesMax = bytesMax;
+        this.reach = reach;
+        this.offsets = new long[Math.min(entriesMax, INITIAL_CAPACITY)];
+    }
+
+    /**
+     * Returns a collector that continues across holes.
+     *
+     * @param entriesMax at least 1
+     * @param bytesMax of the payloads or encoded records alone
+     */
+    public static EntryCollector of(EntryForm form, int entriesMax, int bytesMax) {
+        return new EntryCollector(form, entriesMax, bytesMax, Reach.PART);
+    }
+
+    /**
+     * Returns a collector for a reply without offsets. Its entries are consecutive, and end
+     * directly before {@link ReadBatch#next}, from which the client counts back.
+     */
+    public static EntryCollector consecutive(EntryForm form, int entriesMax, int bytesMax) {
+        return new EntryCollector(form, entriesMax, bytesMax, Reach.CONSECUTIVE);
+    }
+
+    /** Returns a collector for the reply to READGEN, whose records have their topic offsets. */
+    public static EntryCollector forPeer(int entriesMax, int bytesMax, Reach reach) {
+        return new EntryCollector(EntryForm.RECORD, entriesMax, bytesMax, reach);
+    }
+
+    /** Makes the entries of a compacted segment get the places that they have in this view. */
+    public EntryCollector placedIn(TopicMetadata view) {
+        topic = view;
+        return this;
+    }
+
+    /** Includes the records of open and aborted transactions, for another node's Kafka client. */
+    public EntryCollector uncommitted() {
+        isolation = Isolation.UNCOMMITTED;
+        return this;
+    }
+
+    /** Sets the {@link #skippedTransactions}. */
+    public EntryCollector skipping(Set<Long> transactions) {
+        skipped = transactions;
+        return this;
+    }
+
+    @Override
+    public Set<Long> skippedTransactions() {
+        return skipped;
+    }
+
+    @Override
+    public Isolation isolation() {
+        return isolation;
+    }
+
+    @Override
+    public void startSegment(SegmentMetadata segment) {
+        baseOffset = segment.baseOffset().orElse(StoredRecord.NO_OFFSET);
+        compacted =
+                topic == null || segment.generation() == 0 || reach == Reach.SEGMENT
+                        ? null
+                        : topic.segment(segment.number())
+                                .filter(known -> known.generation() == segment.generation())
+                                .orElse(null);
+    }
+
+    @Override
+    public boolean offer(long storedOffset, long appendedMillis, ByteBuffer stored) {
+        int body = EntryHeader.bodyStart(storedOffset, stored);
+        int count = entries.size();
+        if (count == 0 && topic != null && compacted != null) {
+            part = topic.partFrom(compacted.placeOf(storedOffset).segment()).orElseThrow();
+            baseOffset += part.start();
+        }
+        long offset = part == null ? storedOffset : storedOffset - part.start();
+        if (part != null && offset >= part.count().orElseThrow()) {
+            return false;
+        }
+        boolean stopsAtHole = reach == Reach.CONSECUTIVE;
+        bytes += stored.limit() - body;
+        if (count > 0 && (bytes > bytesMax || (stopsAtHole && offset > offsets[count - 1] + 1))) {
+            return false;
+        }
+        Buffer entry = copy(offset, appendedMillis, stored, body);
+        if (count == offsets.length) {
+            offsets = Arrays.copyOf(offsets, Math.min(entriesMax, 4 * count));
+        }
+        offsets[count] = offset;
+        entries.add(entry);
+        return true;
+    }
+
+    @Override
+    public int entriesMax() {
+        return entriesMax;
+    }
+
+    @Override
+    public int bytesWanted() {
+        // A request has no limit of entries, but its reply has the first one whatever its size.
+        return entriesMax == 1 ? 1 : bytesMax;
+    }
+
+    @Override
+    public Reach reach() {
+        return reach;
+    }
+
+    @Override
+    public boolean needsOnlyPayloads() {
+        return form == EntryForm.PAYLOAD;
+    }
+
+    /** The entries so far, without their places. */
+    public List<Buffer> entries() {
+        return entries;
+    }
+
+    /** Returns the entries of the read that began at that place and had that result. */
+    public ReadBatch finish(CursorPosition from, ReadResult result) {
+        CursorPosition next = result.next();
+        if (part != null && next.segment() != part.number()) {
+            next = new CursorPosition(part.number(), part.count().orElseThrow());
+        }
+        if (reach == Reach.CONSECUTIVE && !entries.isEmpty()) {
+            next = new CursorPosition(next.segment(), offsets[entries.size() - 1] + 1);
+        }
+        return new ReadBatch(
+                from,
+                entries,
+                offsets,
+                next,
+                next.equals(result.next()) ? result.stop() : Stop.LIMIT);
+    }
+
+    private Buffer copy(long offset, long appendedMillis, ByteBuffer stored, int body) {
+        boolean isWhole = form == EntryForm.RECORD || form == EntryForm.PLACED;
+        int start = isWhole ? body : EntryHeader.payloadStart(stored, body);
+        int length = stored.limit() - start;
+        Buffer entry =
+                switch (form) {
+                    case PAYLOAD -> Buffer.buffer(length);
+                    case TIMED -> Buffer.buffer(Long.BYTES + length).appendLong(appendedMillis);
+                    case RECORD -> Buffer.buffer(StoredRecord.PREFIX_BYTES + 1 + length);
+                    case PLACED ->
+                            Buffer.buffer(Long.BYTES + StoredRecord.PREFIX_BYTES + 1 + length)
+                                    .appendLong(offset);
+                };
+        if (isWhole) {
+            entry.appendLong(appendedMillis)
+                    .appendLong(baseOffset < 0 ? StoredRecord.NO_OFFSET : baseOffset + offset);
+            if (!EntryHeader.isRecord(stored)) {
+                // A plain entry is a record without flags.
+                entry.appendByte((byte) 0);
+            }
+        }
+        return entry.setBytes(entry.length(), stored.slice(start, length));
+    }
+}

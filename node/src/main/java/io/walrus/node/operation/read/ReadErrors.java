@@ -1,0 +1,83 @@
+package io.walrus.node.operation.read;
+
+import io.walrus.metadata.Loss;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicKind;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicName;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+
+/** The errors for a segment that cannot be read. */
+public final class ReadErrors {
+
+    private ReadErrors() {}
+
+    /** The error for a place in a segment that retention or a trim has removed. */
+    public static Reply.Err removed(TopicMetadata topic, int number) {
+        return new Reply.Err(
+                ErrorCode.GONE,
+                "segment %d of %s was removed by the topic's retention rule%s; the oldest remaining entry is at %s"
+                        .formatted(
+                                number,
+                                topic.name(),
+                                topic.trim().isPresent() ? " or by a trim" : "",
+                                topic.beginning()));
+    }
+
+    /** The error for a segment that is missing or was given up, with the way to continue. */
+    public static Reply.Err lost(SegmentId segment, SegmentMetadata known) {
+        if (known.isGivenUp()) {
+            return givenUp(segment, known.loss());
+        }
+        String where =
+                known.isReplicated()
+                        ? "was held by nodes %s, which have since lost their data directories or left the cluster"
+                                .formatted(known.replicas())
+                        : "was held only by node %d, which has since lost its data directory or left the cluster"
+                                .formatted(known.leaderNode());
+        return new Reply.Err(
+                ErrorCode.GONE,
+                "segment %d of %s %s. Bring that data back, or give it up with %s"
+                        .formatted(
+                                segment.number(),
+                                segment.topic(),
+                                where,
+                                acceptLoss(segment.topic())));
+    }
+
+    static Reply.Err givenUp(SegmentId segment, Loss loss) {
+        String advice =
+                loss == Loss.SKIPPED
+                        ? ""
+                        : ". To move all readers past it, run " + acceptLoss(segment.topic());
+        return new Reply.Err(
+                ErrorCode.GONE,
+                "segment %d of %s was lost with its nodes, and an operator has given it up%s"
+                        .formatted(segment.number(), segment.topic(), advice));
+    }
+
+    /** The command that gives up the missing segments of a partition, in quotes. */
+    public static String acceptLoss(String partition) {
+        return TopicKind.of(partition).isInternal()
+                ? "'walrus cluster accept-loss'"
+                : "'walrus cluster accept-loss %s'".formatted(TopicName.topicOf(partition));
+    }
+
+    /** A retryable failure: the request has to be repeated with a newer view. */
+    public static RefusedException compacted(SegmentId segment) {
+        return Reason.STALE_VIEW.refusal(
+                "segment %d of %s has just been compacted; try again"
+                        .formatted(segment.number(), segment.topic()));
+    }
+
+    /** A retryable failure: no replica has answered, or two nodes have different views. */
+    static RefusedException notNow(SegmentId segment) {
+        return Reason.PEER_UNAVAILABLE.refusal(
+                "the node that holds segment %d of %s is not responding; try again"
+                        .formatted(segment.number(), segment.topic()));
+    }
+}

@@ -1,0 +1,132 @@
+package io.walrus.node.operation.transaction;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Router;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.producer.InTransaction.Marker;
+import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.Retry;
+import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.TransactionCommand;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+
+/** Carries a decision out at all participants, however long that takes. Thread-safe. */
+final class Markers {
+
+    private static final System.Logger LOG = System.getLogger(Markers.class.getName());
+
+    private final Router router;
+    private final DataPlane plane;
+    private final MetadataService metadata;
+    private final Retry retry;
+
+    Markers(Router router, DataPlane plane, MetadataService metadata, Scheduler scheduler) {
+        this.router = router;
+        this.plane = plane;
+        this.metadata = metadata;
+        this.retry = new Retry(scheduler, 50, 2_000);
+    }
+
+    /**
+     * Fails only after {@code isOver} has become true. A deleted topic needs no marker.
+     *
+     * @param offsetMax limits the target of a cursor, and may fall after a loss
+     */
+    Future<?> send(
+            Marker marker,
+            List<Participant> participants,
+            ToLongFunction<Participant> offsetMax,
+            BooleanSupplier isOver) {
+        var failures = new FailureLog(() -> "finishing transaction " + marker.transaction());
+        return Future.all(
+                        participants.stream()
+                                .map(
+                                        one ->
+                                                retry.run(
+                                                        () ->
+                                                                send(marker, one, offsetMax)
+                                                                        .toCompletionStage(),
+                                                        isOver,
+                                                        failure ->
+                                                                failures.failed(
+                                                                        Refusals.of(failure)
+                                                                                .message())))
+                                .map(Future::fromCompletionStage)
+                                .toList())
+                .onSuccess(all -> failures.succeeded());
+    }
+
+    private Future<Void> send(
+            Marker marker, Participant participant, ToLongFunction<Participant> offsetMax) {
+        StoredTopic topic = participant.topic();
+        Participant.Cursor cursor = participant.cursor();
+        if (topic.isDeletedIn(metadata.view()) || (cursor != null && !marker.commits())) {
+            return Future.succeededFuture();
+        }
+        return cursor == null
+                ? call(
+                        topic,
+                        new TransactionCommand.Mark(
+                                topic.name(), marker.transaction(), marker.commits()))
+                : move(
+                        topic,
+                        cursor,
+                        () -> Math.min(cursor.offset(), offsetMax.applyAsLong(participant)));
+    }
+
+    /** Like COMMIT, this never moves a cursor back. */
+    private Future<Void> move(StoredTopic topic, Participant.Cursor cursor, LongSupplier target) {
+        return locate(topic, target)
+                .compose(
+                        place ->
+                                call(
+                                        topic,
+                                        new Command.Commit(
+                                                topic.name(),
+                                                cursor.name(),
+                                                place.segment(),
+                                                place.offset())))
+                .recover(
+                        failure -> {
+                            RefusedException cause = Refusals.from(failure);
+                            if (cause.code() == ErrorCode.BAD_REQUEST) {
+                                // The target was valid when it joined, so entries or the cursor
+                                // were lost.
+                                LOG.log(
+                                        System.Logger.Level.WARNING,
+                                        "a committed transaction cannot move the cursor {0} of {1}: {2}",
+                                        cursor.name(),
+                                        topic,
+                                        cause.message());
+                            } else if (cause.code() != ErrorCode.CURSOR_BACK) {
+                                return Future.failedFuture(cause);
+                            }
+                            return Future.succeededFuture();
+                        });
+    }
+
+    /** The lookup may wait for the very seal that lowers the target. */
+    private Future<CursorPosition> locate(StoredTopic topic, LongSupplier target) {
+        long start = topic.knownIn(metadata.view()).map(TopicMetadata::startOffset).orElse(0L);
+        long offset = target.getAsLong();
+        Future<CursorPosition> found = plane.locate(topic, Math.max(start, offset));
+        return found.transform(
+                ended -> target.getAsLong() < offset ? locate(topic, target) : found);
+    }
+
+    private Future<Void> call(StoredTopic topic, Command.OnTopic command) {
+        return router.call(topic, command, ReplyCodecs.DONE);
+    }
+}

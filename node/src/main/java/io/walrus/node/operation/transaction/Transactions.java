@@ -1,0 +1,367 @@
+package io.walrus.node.operation.transaction;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicKind;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicName;
+import io.walrus.node.operation.coordinator.CoordinatorRuntime;
+import io.walrus.node.operation.topic.NewTopic;
+import io.walrus.node.operation.topic.StateReplicas;
+import io.walrus.node.operation.transaction.participant.Participants;
+import io.walrus.node.operation.transaction.participant.PartitionStatus;
+import io.walrus.node.operation.transaction.participant.TransactionJson;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Router;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TransactionCommand;
+import io.walrus.protocol.TransactionalProducer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node can do with transactions, whichever node coordinates them. Both protocols use this
+ * class, and the rules of {@link DataPlane} apply to it.
+ *
+ * <p>A producer's request fails with {@code FENCED} if another one has taken its id, with {@code
+ * ABORTED} if its transaction is over or its epoch has timed out, and with {@code FORGOTTEN} if the
+ * coordinator does not know it. After any other failure of a commit, the outcome is unknown until
+ * the request is repeated.
+ */
+public final class Transactions implements Participants.Coordinators {
+
+    /** Part of the stored format, because it determines where an id's state is. */
+    public static final int COORDINATORS = 3;
+
+    /** The reply to TXSTATE. */
+    public static final ReplyCodec<PartitionStatus> STATUS = codecOf(PartitionStatus.class);
+
+    private static final List<String> TOPICS =
+            IntStream.range(0, COORDINATORS)
+                    .mapToObj(index -> TopicName.ofPartition(TopicKind.TRANSACTIONS_TOPIC, index))
+                    .toList();
+
+    private final Router router;
+    private final DataPlane plane;
+    private final MetadataService metadata;
+    private final LocalCoordinators local;
+
+    public Transactions(
+            Router router,
+            DataPlane plane,
+            MetadataService metadata,
+            CoordinatorRuntime runtime,
+            Scheduler scheduler,
+            LongSupplier clockMillis) {
+        this.router = router;
+        this.plane = plane;
+        this.metadata = metadata;
+        this.local =
+                new LocalCoordinators(
+                        runtime,
+                        new Markers(router, plane, metadata, scheduler),
+                        metadata::view,
+                        scheduler,
+                        clockMillis);
+    }
+
+    /** Returns the coordinator of a transactional id. */
+    public static int coordinatorOf(String id) {
+        return Math.floorMod(id.hashCode(), COORDINATORS);
+    }
+
+    /** Returns the coordinator of the transaction with a number. */
+    public static int coordinatorOf(long number) {
+        return Math.floorMod(number, COORDINATORS);
+    }
+
+    /** Returns the stored name of the partition whose leader runs a coordinator. */
+    public static String topicOf(int coordinator) {
+        return TOPICS.get(coordinator);
+    }
+
+    /**
+     * Creates the internal topic if necessary. Fails with {@code UNSUPPORTED} before the upgrade.
+     */
+    public Future<Void> prepare() {
+        if (metadata.view().topic(TopicKind.TRANSACTIONS_TOPIC).isPresent()) {
+            return Future.succeededFuture();
+        }
+        return Refusals.caughtUp(metadata)
+                .compose(
+                        current -> {
+                            int level = metadata.view().featureLevel();
+                            if (level < FeatureLevel.RECOVERY) {
+                                throw new RefusedException(
+                                        ErrorCode.UNSUPPORTED,
+                                        "transactions need feature level %d, but the cluster is at level %d; upgrade all nodes, and then run 'walrus cluster upgrade'"
+                                                .formatted(FeatureLevel.RECOVERY, level));
+                            }
+                            return plane.create(
+                                            new NewTopic(
+                                                    TopicKind.TRANSACTIONS_TOPIC,
+                                                    COORDINATORS,
+                                                    StateReplicas.ofShared(
+                                                            metadata.view(),
+                                                            TopicKind.TRANSACTIONS_TOPIC)))
+                                    .mapEmpty();
+                        });
+    }
+
+    /**
+     * Starts a new epoch of an id, and completes when its earlier transactions are finished. An
+     * open one is aborted.
+     *
+     * @param expected null to fence the holder, or the caller's last epoch to continue as the
+     *     holder
+     */
+    public Future<TransactionalProducer> init(
+            String id, int timeoutMillis, @Nullable TransactionalProducer expected) {
+        var init = new CoordinatorRequest.Init(id, timeoutMillis, expected);
+        return prepare()
+                .compose(ready -> call(coordinatorOf(id), init, TransactionalProducer.class))
+                .compose(producer -> awaitMarkers(id).map(producer));
+    }
+
+    /** Adds participants to the producer's transaction, which begins if necessary. */
+    public Future<Void> join(TransactionalProducer producer, List<Participant> participants) {
+        return Future.all(
+                        TransactionRecord.inParts(participants).stream()
+                                .map(
+                                        part ->
+                                                call(
+                                                        producer,
+                                                        new CoordinatorRequest.Join(
+                                                                producer, part, true),
+                                                        Long.class))
+                                .toList())
+                .mapEmpty();
+    }
+
+    /** Fails with {@code BAD_REQUEST} if the topic has not joined and may not. */
+    @Override
+    public Future<Long> enlist(TransactionalProducer producer, StoredTopic topic, boolean joins) {
+        return call(
+                producer,
+                new CoordinatorRequest.Join(producer, List.of(Participant.of(topic)), joins),
+                Long.class);
+    }
+
+    /**
+     * Ends the transaction and its epoch, and returns the next epoch once the decision is stored.
+     * Aborting a committed transaction fails with {@code BAD_REQUEST}.
+     */
+    public Future<TransactionalProducer> end(TransactionalProducer producer, boolean commits) {
+        return call(
+                producer,
+                new CoordinatorRequest.End(producer, CoordinatorRequest.ANY, commits),
+                TransactionalProducer.class);
+    }
+
+    /**
+     * Like {@link #end}, for a producer that keeps its epoch. The transaction is looked up first,
+     * so that a delay between two nodes cannot make the request end the next one.
+     */
+    public Future<Void> endInSameEpoch(TransactionalProducer producer, boolean commits) {
+        return call(producer, new CoordinatorRequest.Latest(producer), Long.class)
+                .compose(
+                        number ->
+                                call(
+                                        producer,
+                                        new CoordinatorRequest.End(producer, number, commits),
+                                        TransactionalProducer.class))
+                .mapEmpty();
+    }
+
+    /** Completes when the decided transactions of an id have taken effect everywhere. */
+    public Future<Void> awaitMarkers(String id) {
+        return call(coordinatorOf(id), new CoordinatorRequest.Await(id), Boolean.class).mapEmpty();
+    }
+
+    /**
+     * Aborts a transaction for an operator, if it is open. Returns its state afterwards, which is
+     * {@code EMPTY} if no unfinished transaction has that number.
+     */
+    public Future<TransactionReport.State> abort(long number) {
+        return orIfUnused(
+                call(
+                        coordinatorOf(number),
+                        new CoordinatorRequest.Abort(number),
+                        TransactionReport.State.class),
+                () -> TransactionReport.State.EMPTY);
+    }
+
+    /** Lists one coordinator's unfinished transactions, and optionally its other ids. */
+    public Future<List<TransactionReport>> list(int coordinator, boolean withIdle) {
+        return describe(
+                coordinator,
+                new CoordinatorRequest.Describe(null, CoordinatorRequest.ANY, withIdle));
+    }
+
+    /** Describes an id's unfinished transactions, oldest first, or else the idle id. */
+    public Future<List<TransactionReport>> describe(String id) {
+        return describe(
+                coordinatorOf(id),
+                new CoordinatorRequest.Describe(id, CoordinatorRequest.ANY, true));
+    }
+
+    /** Describes the unfinished transaction with a positive number, if there is one. */
+    public Future<List<TransactionReport>> describe(long number) {
+        return describe(
+                coordinatorOf(number), new CoordinatorRequest.Describe(null, number, false));
+    }
+
+    private Future<List<TransactionReport>> describe(
+            int coordinator, CoordinatorRequest.Describe wanted) {
+        return orIfUnused(
+                call(coordinator, wanted, TransactionReport[].class).map(Arrays::asList), List::of);
+    }
+
+    /** Lists the unfinished transactions that this node coordinates, without asking any other. */
+    public List<TransactionReport> coordinatedHere() {
+        var all = new CoordinatorRequest.Describe(null, CoordinatorRequest.ANY, false);
+        return local.loaded().flatMap(one -> one.describe(all).stream()).toList();
+    }
+
+    /** Returns a partition's last stable offset and its open transactions. */
+    public Future<PartitionStatus> status(TopicMetadata partition) {
+        StoredTopic topic = StoredTopic.of(partition);
+        // The leader of a partition without transactions may be too old to know TXSTATE.
+        return partition.transactions().isPresent()
+                ? router.call(topic, new TransactionCommand.Status(topic.name()), STATUS)
+                : plane.offsets(topic)
+                        .map(all -> PartitionStatus.allStable(all.start(), all.end()));
+    }
+
+    /**
+     * Holds back all commits for a time, and completes when the earlier ones have taken effect
+     * everywhere. A time of 0 ends the owner's pause.
+     *
+     * @return a mark. If two calls return equal marks, nothing was committed between them
+     */
+    public Future<List<Long>> pauseCommits(long owner, int millis) {
+        var request = new CoordinatorRequest.Pause(millis, owner);
+        return Future.all(
+                        IntStream.range(0, COORDINATORS)
+                                .mapToObj(index -> orIfUnused(pause(index, request), () -> 0L))
+                                .toList())
+                .map(all -> all.<Long>list());
+    }
+
+    private Future<Long> pause(int coordinator, CoordinatorRequest.Pause request) {
+        Future<Long> paused = call(coordinator, request, Long.class);
+        var await = new CoordinatorRequest.AwaitCommits();
+        return request.millis() == 0
+                ? paused
+                : paused.compose(mark -> call(coordinator, await, Boolean.class).map(mark));
+    }
+
+    /** A coordinator that does not answer is assumed to know its transactions. */
+    @Override
+    public Future<List<Long>> unknownAmong(List<Long> transactions) {
+        var replies = new ArrayList<Future<List<Long>>>();
+        transactions.stream()
+                .collect(Collectors.groupingBy(number -> coordinatorOf(number)))
+                .forEach(
+                        (index, numbers) ->
+                                replies.add(
+                                        orIfUnused(
+                                                        call(
+                                                                        index,
+                                                                        new CoordinatorRequest
+                                                                                .Unknown(numbers),
+                                                                        Long[].class)
+                                                                .map(Arrays::asList),
+                                                        () -> numbers)
+                                                .otherwise(List.of())));
+        return Future.all(replies)
+                .map(all -> replies.stream().flatMap(one -> one.result().stream()).toList());
+    }
+
+    /** Answers TXCALL on the leader of a partition of the internal topic. */
+    public Future<Reply> answer(TopicMetadata topic, TransactionCommand.Call call) {
+        if (topic.kind() != TopicKind.TRANSACTIONS) {
+            return Future.failedFuture(
+                    new RefusedException(
+                            ErrorCode.BAD_REQUEST,
+                            "expected a partition of %s, got %s"
+                                    .formatted(TopicKind.TRANSACTIONS_TOPIC, topic.name())));
+        }
+        return Future.succeededFuture(call.entries().get(0))
+                .compose(
+                        json ->
+                                local.answer(
+                                        topic,
+                                        TransactionJson.decode(json, CoordinatorRequest.class)))
+                .map(value -> TransactionJson.toReply(List.of(value)));
+    }
+
+    private <T> Future<T> call(
+            TransactionalProducer producer, CoordinatorRequest request, Class<T> type) {
+        return orIfUnused(
+                call(coordinatorOf(producer.id()), request, type),
+                () -> {
+                    throw TransactionRules.forgotten(producer);
+                });
+    }
+
+    /** A coordinator on this node is asked directly, and the router handles all retries. */
+    private <T> Future<T> call(int coordinator, CoordinatorRequest request, Class<T> type) {
+        String topic = topicOf(coordinator);
+        return local.loaded(topic)
+                .map(
+                        here ->
+                                here.answer(request)
+                                        .map(type::cast)
+                                        .recover(
+                                                failure ->
+                                                        Refusals.from(failure).code()
+                                                                        == ErrorCode.NO_LEADER
+                                                                ? route(topic, request, type)
+                                                                : Future.failedFuture(failure)))
+                .orElseGet(() -> route(topic, request, type));
+    }
+
+    /** The reply is an array of one value, because a bare number is not a valid reply. */
+    private <T> Future<T> route(String topic, CoordinatorRequest request, Class<T> type) {
+        return router.call(
+                        new TransactionCommand.Call(
+                                topic, List.of(TransactionJson.encode(request))),
+                        ReplyCodecs.VERBATIM)
+                .map(
+                        reply ->
+                                type.cast(
+                                        ((Object[])
+                                                        TransactionJson.fromReply(
+                                                                reply, type.arrayType()))
+                                                [0]));
+    }
+
+    /** The internal topic does not exist until the first producer needs it. */
+    private static <T> Future<T> orIfUnused(Future<T> reply, Supplier<T> fallback) {
+        return reply.recover(
+                failure ->
+                        Refusals.from(failure).code() == ErrorCode.NO_TOPIC
+                                ? Future.succeededFuture(fallback.get())
+                                : Future.failedFuture(failure));
+    }
+
+    private static <T> ReplyCodec<T> codecOf(Class<T> type) {
+        return new ReplyCodec<>(
+                TransactionJson::toReply, reply -> TransactionJson.fromReply(reply, type));
+    }
+}

@@ -1,0 +1,88 @@
+package io.walrus.node.operation.wait;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.WatchCommand.Item;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Watches at nodes that do not know WATCH. Each is a WAIT that occupies a connection, so their
+ * number is limited. Any other watch simply ends after a pause, which makes its waiters poll. Any
+ * thread may call; nothing blocks.
+ */
+final class OlderNodeWatches {
+
+    static final int CONNECTIONS_MAX = 256;
+
+    private static final int WAIT_MILLIS = 4_000;
+
+    private final PeerLinks peers;
+    private final Scheduler scheduler;
+    private final Semaphore connections = new Semaphore(CONNECTIONS_MAX);
+
+    /** Whether a boot of a node signals the work of its groups. */
+    private final Map<NodeMetadata, Boolean> signalsWork = new ConcurrentHashMap<>();
+
+    OlderNodeWatches(PeerLinks peers, Scheduler scheduler) {
+        this.peers = peers;
+        this.scheduler = scheduler;
+    }
+
+    /** Completes when the waiters should check again. */
+    CompletionStage<?> watch(NodeMetadata node, Item place) {
+        if (place.segment() != Watches.GROUP_SEGMENT) {
+            return waitAt(node, place);
+        }
+        // The workers of a group already pause between two watches.
+        return signalsWork(node, place)
+                .toCompletionStage()
+                .thenCompose(
+                        does ->
+                                does
+                                        ? waitAt(node, place)
+                                        : CompletableFuture.completedStage(true));
+    }
+
+    private CompletionStage<Boolean> waitAt(NodeMetadata node, Item place) {
+        if (!connections.tryAcquire()) {
+            return pause();
+        }
+        return peers.waitAt(node, waitFor(place, WAIT_MILLIS))
+                .andThen(ended -> connections.release())
+                .toCompletionStage()
+                .exceptionallyCompose(failure -> pause());
+    }
+
+    /** A coordinator that does so answers a WAIT of no duration with OK, and others with EMPTY. */
+    private Future<Boolean> signalsWork(NodeMetadata node, Item group) {
+        Boolean known = signalsWork.get(node);
+        if (known != null) {
+            return Future.succeededFuture(known);
+        }
+        return peers.askBriefly(node, waitFor(group, 0))
+                .map(
+                        reply -> {
+                            if (!(reply instanceof Reply.Err)) {
+                                signalsWork.keySet().removeIf(boot -> boot.id() == node.id());
+                                signalsWork.put(node, reply instanceof Reply.Ok);
+                            }
+                            return reply instanceof Reply.Ok;
+                        });
+    }
+
+    private static Command.Wait waitFor(Item place, int millis) {
+        return new Command.Wait(place.partition(), place.segment(), place.offset(), millis);
+    }
+
+    private CompletionStage<Boolean> pause() {
+        return scheduler.delay(Watches.PAUSE_MILLIS).thenApply(over -> false);
+    }
+}

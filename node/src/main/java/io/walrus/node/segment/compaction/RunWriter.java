@@ -1,0 +1,141 @@
+package io.walrus.node.segment.compaction;
+
+import io.walrus.metadata.Compacted;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.storage.packed.PackedWriter;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.LongUnaryOperator;
+
+/**
+ * Copies the survivors of a run of segments into one packed segment. A reader's thread must not
+ * block, so each step collects them in a buffer first. One step uses this class at a time.
+ */
+final class RunWriter {
+
+    /** In the buffer, each entry follows its offset, its time and its length. */
+    private static final int PREFIX_BYTES = 2 * Long.BYTES + Integer.BYTES;
+
+    private final List<SegmentMetadata> inputs;
+    private final ObsoleteRecords obsolete;
+    private final PackedWriter writer;
+    private final long baseOffset;
+
+    /** The offsets in the output at which the parts that have survivors begin. */
+    private final NavigableSet<Long> usedParts = new TreeSet<>();
+
+    private ByteBuffer buffer = ByteBuffer.allocate(0);
+    private long records;
+    private long tombstones;
+
+    RunWriter(List<SegmentMetadata> inputs, ObsoleteRecords obsolete, PackedWriter writer) {
+        this.inputs = inputs;
+        this.obsolete = obsolete;
+        this.writer = writer;
+        this.baseOffset = inputs.get(0).baseOffset().orElseThrow();
+    }
+
+    /** Returns the batch for the next input. */
+    SegmentScanner.Batch survivorsOf(SegmentMetadata input) {
+        return new Survivors(input);
+    }
+
+    /**
+     * Describes the output.
+     *
+     * @param keptParts the numbers of the parts that stay even without survivors
+     */
+    Compacted compacted(long generation, Set<Integer> keptParts) {
+        for (SegmentMetadata input : inputs) {
+            input.parts().stream()
+                    .filter(part -> keptParts.contains(part.number()))
+                    .forEach(part -> usedParts.add(shiftOf(input) + part.start()));
+        }
+        return new Compacted(
+                generation,
+                records,
+                tombstones,
+                Compacted.partsOf(inputs, (start, end) -> !usedParts.subSet(start, end).isEmpty()));
+    }
+
+    private long shiftOf(SegmentMetadata input) {
+        return input.baseOffset().orElseThrow() - baseOffset;
+    }
+
+    private final class Survivors implements SegmentScanner.Batch {
+
+        private final LongUnaryOperator nextSurvivor;
+        private final long shift;
+        private final List<Compacted.Part> parts;
+        private int nextPart;
+        private long needed = -1;
+
+        Survivors(SegmentMetadata input) {
+
+            this.nextSurvivor = obsolete.nextSurvivorIn(input);
+            this.shift = shiftOf(input);
+            this.parts = input.parts();
+        }
+
+        @Override
+        public long nextNeeded(long index) {
+            if (needed < index) {
+                needed = nextSurvivor.applyAsLong(index);
+            }
+            return needed;
+        }
+
+        @Override
+        public void add(long index, long offset, long appendedMillis, ByteBuffer stored) {
+            if (nextNeeded(index) != index) {
+                return;
+            }
+            notePartOf(offset);
+            records++;
+            tombstones +=
+                    SegmentScanner.isTombstone(SegmentScanner.flagsOf(offset, stored)) ? 1 : 0;
+            int length = stored.remaining();
+            makeRoom(PREFIX_BYTES + length);
+            buffer.putLong(shift + offset).putLong(appendedMillis).putInt(length);
+            buffer.put(buffer.position(), stored, stored.position(), length);
+            buffer.position(buffer.position() + length);
+        }
+
+        @Override
+        public long flush(Runnable afterEntry) {
+            int end = buffer.position();
+            int at = 0;
+            while (at < end) {
+                long offset = buffer.limit(end).position(at).getLong();
+                long appendedMillis = buffer.getLong();
+                at += PREFIX_BYTES + buffer.getInt();
+                writer.add(offset, appendedMillis, buffer.limit(at));
+                afterEntry.run();
+            }
+            buffer.clear();
+            return end;
+        }
+
+        private void notePartOf(long offset) {
+            int before = nextPart;
+            while (nextPart < parts.size() && parts.get(nextPart).start() <= offset) {
+                nextPart++;
+            }
+            if (nextPart > before) {
+                usedParts.add(shift + parts.get(nextPart - 1).start());
+            }
+        }
+
+        private void makeRoom(int bytes) {
+            if (buffer.remaining() < bytes) {
+                int used = buffer.position();
+                int capacity = Math.max(used + bytes, used + used / 2);
+                buffer = ByteBuffer.wrap(Arrays.copyOf(buffer.array(), capacity)).position(used);
+            }
+        }
+    }
+}

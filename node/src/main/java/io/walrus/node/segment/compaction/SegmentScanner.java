@@ -1,0 +1,244 @@
+package io.walrus.node.segment.compaction;
+
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.replica.Throttle;
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.read.ReadResult;
+import io.walrus.node.storage.read.RecordSink;
+import io.walrus.node.task.TimeSlice;
+import io.walrus.protocol.RecordFormat;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Reads whole segments for a pass, from wherever they are, in short and throttled steps. Each step
+ * fills a {@link Batch}, which a storage worker then processes. One scan runs at a time.
+ */
+final class SegmentScanner {
+
+    static final CompletionStage<Void> DONE = CompletableFuture.completedStage(null);
+
+    static final int STEP_ENTRIES_MAX = 16_384;
+    static final int STEP_BYTES_MAX = 1 << 20;
+
+    /** Spreads throttled work evenly over time. */
+    private static final int BUSY_STEP_BYTES_MAX = 128 << 10;
+
+    /** Reading an entry costs this many times less than rewriting it. */
+    private static final int READS_PER_WRITE = 4;
+
+    /** Reading the clock costs a tenth as much as scanning an entry. */
+    private static final int ENTRIES_PER_CHECK = 16;
+
+    /** Collects the entries of one step. */
+    interface Batch {
+        /**
+         * Takes an entry; it must not block.
+         *
+         * @param index how many entries of the segment come before this one
+         */
+        void add(long index, long offset, long appendedMillis, ByteBuffer stored);
+
+        /** Processes and forgets the entries, on a storage worker. Returns the bytes it wrote. */
+        long flush(Runnable afterEntry);
+
+        /** Returns the first index from this one on whose entry is needed. */
+        default long nextNeeded(long index) {
+            return index;
+        }
+    }
+
+    private final StoredTopic topic;
+    private final CleanerNode node;
+    private final Throttle throttle;
+    private final LongConsumer afterStep;
+    private final TimeSlice slice;
+
+    /** Whether the node took appends when the current step began. */
+    private boolean isBusy;
+
+    private int entries;
+
+    /**
+     * @param afterStep gets the bytes that a step has read, and throws to end the scan
+     */
+    SegmentScanner(StoredTopic topic, CleanerNode node, Throttle throttle, LongConsumer afterStep) {
+        this.topic = topic;
+        this.node = node;
+        this.throttle = throttle;
+        this.afterStep = afterStep;
+        this.slice = new TimeSlice(node.scheduler());
+    }
+
+    /**
+     * Fails unless the segment has exactly the number of entries that the metadata states. A
+     * segment that retention removes just ends early, since all records before it are gone too.
+     */
+    CompletionStage<Void> scan(SegmentMetadata segment, Batch batch) {
+        return segment.isGivenUp()
+                ? DONE
+                : repeat(new Scan(segment, batch)::step)
+                        .exceptionallyCompose(
+                                failure ->
+                                        isRemoved(segment)
+                                                ? DONE
+                                                : CompletableFuture.failedStage(failure));
+    }
+
+    /** Keeps an append from waiting for a whole step. */
+    void giveWay() {
+        if (isBusy && ++entries % ENTRIES_PER_CHECK == 0) {
+            slice.yieldIfOver();
+        }
+    }
+
+    boolean isRemoved(SegmentMetadata segment) {
+        return topic.segment(segment.number()).isRemovedIn(node.metadata().view());
+    }
+
+    <T> CompletionStage<T> onWorker(Supplier<T> work) {
+        return node.store().onWorker(work);
+    }
+
+    /** Runs an action for one item after the other, until one fails. */
+    <T> CompletionStage<Void> forEach(List<T> items, Function<T, CompletionStage<?>> action) {
+        var next = new AtomicInteger();
+        return repeat(
+                () ->
+                        next.get() == items.size()
+                                ? CompletableFuture.completedStage(false)
+                                : action.apply(items.get(next.getAndIncrement()))
+                                        .thenApply(done -> true));
+    }
+
+    /** Starts a step on a storage worker, again and again until it completes with false. */
+    CompletionStage<Void> repeat(Supplier<CompletionStage<Boolean>> step) {
+        var done = new CompletableFuture<Void>();
+        repeat(step, done);
+        return done;
+    }
+
+    private void repeat(Supplier<CompletionStage<Boolean>> step, CompletableFuture<Void> done) {
+        var unused =
+                DONE.thenCompose(start -> onWorker(step))
+                        .thenCompose(Function.identity())
+                        .whenComplete(
+                                (hasMore, failure) -> {
+                                    if (failure != null) {
+                                        done.completeExceptionally(failure);
+                                    } else if (hasMore) {
+                                        repeat(step, done);
+                                    } else {
+                                        done.complete(null);
+                                    }
+                                });
+    }
+
+    /** Returns the {@link RecordFormat} flags of a stored entry; a plain one has none. */
+    static int flagsOf(long offset, ByteBuffer stored) {
+        return EntryHeader.isRecord(stored) ? stored.get(EntryHeader.bodyStart(offset, stored)) : 0;
+    }
+
+    static boolean isTombstone(int flags) {
+        return (flags & RecordFormat.KEY) != 0 && (flags & RecordFormat.NULL_VALUE) != 0;
+    }
+
+    private final class Scan implements RecordSink {
+        private final SegmentMetadata known;
+        private final StoredSegment segment;
+        private final Batch batch;
+        private long offset;
+        private long index;
+        private long stepBytes;
+        private int stepBytesMax;
+
+        /** Whether reads skip markers and aborted records, which thereby become obsolete. */
+        private final boolean isFiltered;
+
+        Scan(SegmentMetadata known, Batch batch) {
+            this.known = known;
+            this.segment = new StoredSegment(topic, known.number(), known.generation());
+            this.batch = batch;
+            this.isFiltered =
+                    known.generation() == 0
+                            && topic.knownIn(node.metadata().view())
+                                    .flatMap(TopicMetadata::transactions)
+                                    .isPresent();
+        }
+
+        CompletionStage<Boolean> step() {
+            long written = batch.flush(SegmentScanner.this::giveWay);
+            long read = stepBytes;
+            stepBytes = 0;
+            afterStep.accept(read);
+            long needed = batch.nextNeeded(index);
+            if (known.records() == known.count().orElseThrow()) {
+                // Without holes, an entry's index is its offset.
+                index = needed;
+                offset = needed;
+            }
+            isBusy = !node.load().isIdle();
+            stepBytesMax = isBusy ? BUSY_STEP_BYTES_MAX : STEP_BYTES_MAX;
+            long bytes = written + read / READS_PER_WRITE;
+            long cost = isBusy ? node.load().costOf(bytes, throttle.bytesPerSecond()) : 0;
+            return throttle.after(cost)
+                    .thenCompose(
+                            paid ->
+                                    needed >= known.records()
+                                            ? CompletableFuture.completedStage(false)
+                                            : node.reader()
+                                                    .read(segment, offset, false, this)
+                                                    .thenApply(this::advance));
+        }
+
+        private boolean advance(ReadResult result) {
+            index = isFiltered ? result.next().offset() : index;
+            boolean isEnd = result.stop() != ReadResult.Stop.LIMIT;
+            if (isEnd ? index != known.records() : index > known.records()) {
+                throw Reason.STALE_VIEW.refusal(
+                        "expected %d entries in %s, found %d"
+                                .formatted(known.records(), segment, index));
+            }
+            offset = result.next().offset();
+            return true;
+        }
+
+        @Override
+        public boolean offer(long entryOffset, long appendedMillis, ByteBuffer stored) {
+            if (stepBytes > 0 && stepBytes + stored.remaining() > stepBytesMax) {
+                return false;
+            }
+            stepBytes += stored.remaining();
+            index = isFiltered ? entryOffset : index;
+            batch.add(index++, entryOffset, appendedMillis, stored);
+            giveWay();
+            return true;
+        }
+
+        @Override
+        public int entriesMax() {
+            return STEP_ENTRIES_MAX;
+        }
+
+        @Override
+        public int bytesWanted() {
+            return stepBytesMax;
+        }
+
+        /** A pass takes a second processor only if no append needs it. */
+        @Override
+        public boolean wantsReadAhead() {
+            return !isBusy;
+        }
+    }
+}

@@ -1,0 +1,156 @@
+package io.walrus.node.segment.replica;
+
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.protocol.BulkFormat;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.MalformedReplyException;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Combines the FENCE, COPY and small RAW requests to one node into BULK requests, at feature level
+ * 7. A request is sent at once unless earlier ones are still in flight, so batching adds no delay
+ * to a quiet node. Each verb has its own queue, because a COPY may wait for a RAW in the other
+ * direction. The callers limit how many requests wait.
+ *
+ * <p>Thread-safe; the lock guards the queues.
+ */
+final class BulkSender implements ReplicaLinks.Sender {
+
+    /** Larger reads gain nothing from sharing a request. */
+    static final int READ_BYTES_MAX = 64 << 10;
+
+    private static final int IN_FLIGHT_MAX = 2;
+    private static final int REQUESTS_MAX = 512;
+
+    /** Sends a BULK whose requests all have that verb; fails if no reply came. */
+    @FunctionalInterface
+    interface Transport {
+        Future<Reply> send(NodeMetadata node, Verb verb, Command.Bulk requests);
+    }
+
+    private record Call(Command.OnTopic request, Promise<Reply> reply) {}
+
+    /** A node that restarts or moves gets new queues. */
+    private record Destination(NodeMetadata node, Verb verb) {}
+
+    private static final class Backlog {
+        private final Deque<Call> calls = new ArrayDeque<>();
+        private int inFlight;
+
+        List<Call> take(int countMax) {
+            var taken = new ArrayList<Call>();
+            while (taken.size() < countMax && !calls.isEmpty()) {
+                taken.add(calls.remove());
+            }
+            return taken;
+        }
+    }
+
+    private final MetadataService metadata;
+    private final ReplicaLinks.Sender single;
+    private final Transport transport;
+    private final Map<Destination, Backlog> backlogs = new HashMap<>();
+
+    BulkSender(MetadataService metadata, ReplicaLinks.Sender single, Transport transport) {
+        this.metadata = metadata;
+        this.single = single;
+        this.transport = transport;
+    }
+
+    @Override
+    public Future<Reply> send(NodeMetadata node, Command.OnTopic command) {
+        if (metadata.view().featureLevel() < FeatureLevel.BATCHES || !isSmall(command)) {
+            return single.send(node, command);
+        }
+        var to = new Destination(node, command.verb());
+        var call = new Call(command, Promise.promise());
+        Backlog backlog;
+        synchronized (this) {
+            backlog = backlogs.computeIfAbsent(to, first -> new Backlog());
+            if (backlog.inFlight == IN_FLIGHT_MAX) {
+                backlog.calls.add(call);
+                return call.reply().future();
+            }
+            backlog.inFlight++;
+        }
+        transmit(to, backlog, List.of(call));
+        return call.reply().future();
+    }
+
+    private static boolean isSmall(Command.OnTopic command) {
+        return command.unpinned() instanceof Command.Raw raw
+                ? raw.maxBytes() <= READ_BYTES_MAX
+                : BulkFormat.carries(command.verb());
+    }
+
+    private void transmit(Destination to, Backlog backlog, List<Call> calls) {
+        Future<Reply> answer =
+                calls.size() == 1
+                        ? single.send(to.node(), calls.get(0).request())
+                        : transport.send(
+                                to.node(),
+                                to.verb(),
+                                BulkFormat.of(calls.stream().map(Call::request).toList()));
+        answer.onComplete(ended -> ended(to, backlog, calls, ended));
+    }
+
+    /** If the node did not answer, the queued requests fail too instead of timing out in turn. */
+    private void ended(
+            Destination to, Backlog backlog, List<Call> calls, AsyncResult<Reply> answer) {
+        List<Call> next;
+        synchronized (this) {
+            next = backlog.take(answer.failed() ? Integer.MAX_VALUE : REQUESTS_MAX);
+            if ((answer.failed() || next.isEmpty()) && --backlog.inFlight == 0) {
+                backlogs.remove(to);
+            }
+        }
+        if (answer.failed()) {
+            calls.forEach(call -> call.reply().fail(answer.cause()));
+            next.forEach(call -> call.reply().fail(answer.cause()));
+            return;
+        }
+        if (!next.isEmpty()) {
+            transmit(to, backlog, next);
+        }
+        distribute(to, calls, answer.result());
+    }
+
+    private void distribute(Destination to, List<Call> calls, Reply reply) {
+        if (calls.size() == 1 || reply instanceof Reply.Err) {
+            calls.forEach(call -> call.reply().complete(reply));
+        } else if (reply instanceof Reply.Entries all && all.entries().size() == calls.size()) {
+            for (int i = 0; i < calls.size(); i++) {
+                complete(to, calls.get(i), all.entries().get(i));
+            }
+        } else {
+            String why = "expected %d replies to BULK, got %s".formatted(calls.size(), reply);
+            calls.forEach(call -> call.reply().fail(why));
+        }
+    }
+
+    private void complete(Destination to, Call call, Buffer entry) {
+        Future<Reply> reply;
+        try {
+            reply =
+                    BulkFormat.replyIn(entry, to.verb())
+                            .map(Future::succeededFuture)
+                            .orElseGet(() -> single.send(to.node(), call.request()));
+        } catch (MalformedReplyException malformed) {
+            reply = Future.failedFuture(malformed);
+        }
+        reply.onComplete(call.reply());
+    }
+}

@@ -1,0 +1,59 @@
+package io.walrus.node.segment.replica;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.NodeTraits;
+import io.walrus.metadata.TopicMetadata;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Keeps rebalancing away from new partitions, since their creator may have chosen their nodes. The
+ * metadata does not record that, so every new partition is protected for five to ten minutes. The
+ * protection ends early if a node comes up or changes its traits, because any placement may then be
+ * outdated. Thread-safe.
+ *
+ * <p>Rebalancing leaves a new partition where it is for five to ten minutes, because a Kafka client
+ * may have chosen its nodes. That time ends early when the partition rolls over, a node joins or
+ * returns, or a disk becomes nearly full.
+ */
+final class InitialPlacements {
+    private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    private Set<Integer> live = Set.of();
+    private Map<Integer, NodeTraits> traits = Map.of();
+    private long version = -1;
+    private long settledVersion = Long.MAX_VALUE;
+    private long periodVersion;
+    private long periodNanos;
+
+    /** Call it for every change of the metadata, and regularly in between. */
+    synchronized void observe(ClusterMetadata view, Set<Integer> liveNow, long nowNanos) {
+        if (view.version() < version) {
+            return;
+        }
+        if (version < 0 || !live.containsAll(liveNow) || !traits.equals(view.traits())) {
+            // What this change has created was placed with the new node already.
+            settledVersion = version < 0 ? view.version() : version;
+            periodVersion = settledVersion;
+            periodNanos = nowNanos;
+        } else if (nowNanos - periodNanos >= PERIOD_NANOS) {
+            settledVersion = periodVersion;
+            periodVersion = version;
+            periodNanos = nowNanos;
+        }
+        live = liveNow;
+        traits = view.traits();
+        version = view.version();
+    }
+
+    /** Changes whenever the protection of a partition may have expired. */
+    synchronized long settledVersion() {
+        return settledVersion;
+    }
+
+    /** A partition's id is the version that created it. */
+    synchronized boolean protects(TopicMetadata partition) {
+        return partition.id() > settledVersion && partition.lastSegment().number() == 1;
+    }
+}

@@ -1,0 +1,220 @@
+package io.walrus.node.segment.replica;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GenerationCommand;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
+
+/**
+ * Reads a segment that takes no more entries piece by piece, to copy it or to check its replicas. A
+ * piece holds entries for generation 0, and blocks for a compacted generation. Each generation has
+ * one writer, so any replica that can read a piece has the right bytes, and one read may take them
+ * from several. Any thread; nothing blocks.
+ */
+final class PieceReader {
+
+    /** The size of a piece, unless a single batch or block is larger. */
+    static final int PIECE_BYTES = 1 << 20;
+
+    /**
+     * How fast to read.
+     *
+     * @param throttle the limit that the read shares, if any
+     * @param progressed called after each piece; it may throw to abandon the read
+     */
+    record Pace(Optional<Throttle> throttle, Runnable progressed) {
+        static final Pace FULL = new Pace(Optional.empty(), () -> {});
+
+        private CompletionStage<Void> after(long bytes) {
+            progressed.run();
+            return throttle.map(limit -> limit.after(bytes))
+                    .orElseGet(() -> CompletableFuture.completedStage(null));
+        }
+    }
+
+    /**
+     * Consecutive entries or blocks.
+     *
+     * @param first the offset or block number at which they start
+     * @param total the number of entries or blocks in the segment
+     */
+    record Piece(long first, List<Buffer> parts, long total) {
+        long next() {
+            return first + parts.size();
+        }
+    }
+
+    private final SegmentStore store;
+    private final ReplicaLinks links;
+
+    PieceReader(SegmentStore store, ReplicaLinks links) {
+        this.store = store;
+        this.links = links;
+    }
+
+    /**
+     * Passes the rest of a segment to a sink, and takes each piece from the first node that can
+     * read it.
+     *
+     * @param first an offset or a block number
+     * @param sink completes with the offset or block number at which to continue
+     */
+    CompletionStage<Void> read(
+            StoredSegment segment,
+            long first,
+            long count,
+            List<Integer> nodes,
+            Pace pace,
+            Function<Piece, CompletionStage<Long>> sink) {
+        if (segment.generation() == 0 && first >= count) {
+            return CompletableFuture.completedStage(null);
+        }
+        return firstOf(nodes, node -> piece(segment, first, count, node))
+                .thenCompose(
+                        found -> {
+                            Piece piece = found.result();
+                            long bytes = piece.parts().stream().mapToLong(Buffer::length).sum();
+                            return sink.apply(piece)
+                                    .thenCompose(next -> pace.after(bytes).thenApply(over -> next))
+                                    .thenCompose(
+                                            next ->
+                                                    next >= piece.total()
+                                                            ? CompletableFuture.completedStage(null)
+                                                            : read(
+                                                                    segment,
+                                                                    next,
+                                                                    count,
+                                                                    found.firstAmong(nodes),
+                                                                    pace,
+                                                                    sink));
+                        });
+    }
+
+    /** Completes when each piece of a segment was read by one of those nodes. */
+    CompletionStage<Void> check(StoredSegment segment, long count, List<Integer> nodes, Pace pace) {
+        return read(
+                segment,
+                0,
+                count,
+                nodes,
+                pace,
+                piece -> CompletableFuture.completedStage(piece.next()));
+    }
+
+    /** Completes with the first of those nodes that has read all of a segment. */
+    CompletionStage<Integer> findWhole(
+            StoredSegment segment, long count, List<Integer> nodes, Pace pace) {
+        return firstOf(nodes, node -> check(segment, count, List.of(node), pace))
+                .thenApply(Found::node);
+    }
+
+    /**
+     * Completes when each of those nodes has shown that its copy is not short. Any block shows
+     * that, because only a complete copy serves blocks.
+     */
+    CompletionStage<Void> checkEnds(StoredSegment segment, long count, List<Integer> nodes) {
+        long at = segment.generation() == 0 ? count - 1 : 0;
+        return CompletableFuture.allOf(
+                nodes.stream()
+                        .map(node -> piece(segment, at, count, node).toCompletableFuture())
+                        .toArray(CompletableFuture[]::new));
+    }
+
+    private CompletionStage<Piece> piece(StoredSegment segment, long first, long count, int node) {
+        boolean isBlocks = segment.generation() > 0;
+        CompletionStage<Reply> answer =
+                node == links.self() && !isBlocks
+                        ? TimedEntry.read(store.replicas(), segment, first, PIECE_BYTES)
+                        : links.ask(
+                                node,
+                                segment,
+                                isBlocks ? blocks(segment, first) : raw(segment, first));
+        return answer.thenApply(
+                reply -> {
+                    if (reply instanceof Reply.Batch batch && !batch.entries().isEmpty()) {
+                        return new Piece(
+                                first, batch.entries(), isBlocks ? batch.nextOffset() : count);
+                    }
+                    throw notNow(
+                            "node %d does not have entry %d of %s".formatted(node, first, segment));
+                });
+    }
+
+    private Command.OnTopic blocks(StoredSegment segment, long first) {
+        return new GenerationCommand.Blocks(
+                segment.topic().name(),
+                segment.number(),
+                segment.generation(),
+                first,
+                store.packed().hasZstd()
+                        ? GenerationCommand.Blocks.ZSTD
+                        : GenerationCommand.Blocks.DEFLATE);
+    }
+
+    private Command.OnTopic raw(StoredSegment segment, long offset) {
+        boolean isSmall =
+                links.known(segment)
+                        .filter(known -> bytesOf(known) <= BulkSender.READ_BYTES_MAX)
+                        .isPresent();
+        return new Command.Raw(
+                segment.topic().name(),
+                segment.number(),
+                offset,
+                isSmall ? BulkSender.READ_BYTES_MAX : PIECE_BYTES);
+    }
+
+    /** The logical size of a segment, or the largest possible one if none is recorded. */
+    static long bytesOf(SegmentMetadata segment) {
+        return segment.size().map(SegmentSize::bytes).orElse(Long.MAX_VALUE);
+    }
+
+    private record Found<T>(int node, T result) {
+        /** The nodes before it have failed, and may take a time-out to fail again. */
+        List<Integer> firstAmong(List<Integer> nodes) {
+            return Stream.concat(Stream.of(node), nodes.stream()).distinct().toList();
+        }
+    }
+
+    /**
+     * Tries the nodes in turn. If all fail, a report of damage takes precedence over other causes.
+     */
+    private static <T> CompletionStage<Found<T>> firstOf(
+            List<Integer> nodes, IntFunction<CompletionStage<T>> ask) {
+        if (nodes.isEmpty()) {
+            return CompletableFuture.failedStage(notNow("no other node has the segment"));
+        }
+        int node = nodes.get(0);
+        return ask.apply(node)
+                .thenApply(result -> new Found<>(node, result))
+                .exceptionallyCompose(
+                        first ->
+                                firstOf(nodes.subList(1, nodes.size()), ask)
+                                        .exceptionallyCompose(
+                                                later ->
+                                                        CompletableFuture.failedStage(
+                                                                isDamage(later) ? later : first)));
+    }
+
+    static boolean isDamage(Throwable failure) {
+        return Refusals.of(failure).code() == ErrorCode.DAMAGED;
+    }
+
+    private static RefusedException notNow(String why) {
+        return Reason.PEER_UNAVAILABLE.refusal(why);
+    }
+}

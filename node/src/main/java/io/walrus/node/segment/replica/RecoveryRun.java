@@ -1,0 +1,239 @@
+package io.walrus.node.segment.replica;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.Outcome;
+import io.walrus.metadata.Replica;
+import io.walrus.metadata.ReplicaPlacement;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Stalls;
+import io.walrus.protocol.Command;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/**
+ * Finds the count of one segment whose leader is gone, and has it committed: asks the replicas to
+ * take nothing more, has a quorum get the longest log, and proposes its count. Whatever was done
+ * before a failure may be done again. It has no timer of its own; {@link Recoveries} calls {@link
+ * #tick}. Any thread; the lock guards the answers.
+ */
+final class RecoveryRun {
+
+    private static final System.Logger LOG = System.getLogger(RecoveryRun.class.getName());
+
+    /**
+     * How long a live replica is waited for when there are enough answers without it. Another one
+     * may have lost entries without knowing, for example in a power cut before they were synced.
+     */
+    private static final long LIVE_MILLIS_MAX = 2_000;
+
+    /** The same for a replica that does not count as live, but may answer, like a draining one. */
+    private static final long GRACE_MILLIS = 50;
+
+    private static final long MILLIS_MAX = 6_000;
+
+    private final MetadataService metadata;
+    private final ReplicaLinks links;
+    private final SegmentStore store;
+    private final Supplier<Set<Integer>> liveNodes;
+    private final TopicMetadata topic;
+    private final SegmentMetadata segment;
+    private final StoredSegment stored;
+    private final Stalls.Work work;
+
+    private final List<SegmentRecovery.Answer> answers = new ArrayList<>();
+    private final CompletableFuture<Void> enough = new CompletableFuture<>();
+
+    /** Sums of ticks instead of clock readings, so that a suspended process keeps its time. */
+    private final AtomicLong ageMillis = new AtomicLong();
+
+    private final AtomicLong sufficientMillis = new AtomicLong();
+
+    RecoveryRun(
+            MetadataService metadata,
+            ReplicaLinks links,
+            SegmentStore store,
+            Supplier<Set<Integer>> liveNodes,
+            TopicMetadata topic,
+            SegmentMetadata segment,
+            Stalls.Work work) {
+        this.metadata = metadata;
+        this.links = links;
+        this.store = store;
+        this.liveNodes = liveNodes;
+        this.topic = topic;
+        this.segment = segment;
+        this.stored = StoredSegment.of(topic, segment.number());
+        this.work = work;
+    }
+
+    /** Whether the segment still waits for its count, and can get one. */
+    static boolean isNeeded(StoredSegment segment, ClusterMetadata view) {
+        return segment.knownIn(view)
+                .filter(known -> known.state() == SegmentState.SEALING && !known.isLost(view))
+                .isPresent();
+    }
+
+    /** Completes with what became of the proposal. */
+    CompletionStage<Outcome> begin() {
+        segment.copies().forEach(this::fence);
+        return enough.thenCompose(over -> sealAndPropose(answers()));
+    }
+
+    /** Notes that time has passed, and stops waiting for answers when it is up. */
+    void tick(long millis) {
+        ageMillis.addAndGet(millis);
+        if (!enough.isDone()) {
+            if (isSufficient(answers())) {
+                sufficientMillis.addAndGet(millis);
+            }
+            proceedIfEnough();
+        }
+    }
+
+    long ageMillis() {
+        return ageMillis.get();
+    }
+
+    private void proceedIfEnough() {
+        List<SegmentRecovery.Answer> told = answers();
+        if (told.size() == segment.replicas().size()
+                || isOver()
+                || (isSufficient(told) ? !awaitsReplica(told) : ageMillis() >= MILLIS_MAX)) {
+            enough.complete(null);
+        }
+    }
+
+    private boolean isOver() {
+        return enough.isDone() || !isNeeded(stored, metadata.view());
+    }
+
+    private void fence(Replica replica) {
+        var request = new Command.Fence(topic.name(), segment.number(), segment.epoch());
+        links.outageQueue(replica.node())
+                .repeat(
+                        () -> links.fence(replica, stored, request),
+                        () -> isOver() || !replica.isIn(metadata.view()),
+                        failure -> ReplicaLinks.refusalIn(failure).ifPresent(work::failed))
+                .thenAccept(this::add);
+    }
+
+    private void add(SegmentRecovery.Answer answer) {
+        synchronized (this) {
+            answers.add(answer);
+        }
+        proceedIfEnough();
+    }
+
+    private synchronized List<SegmentRecovery.Answer> answers() {
+        return List.copyOf(answers);
+    }
+
+    private boolean isSufficient(List<SegmentRecovery.Answer> told) {
+        ClusterMetadata view = metadata.view();
+        return isNeeded(stored, view)
+                && SegmentRecovery.isSufficient(segment, segment.holders(view), told);
+    }
+
+    private boolean awaitsReplica(List<SegmentRecovery.Answer> told) {
+        List<Integer> answered = nodesOf(told);
+        Set<Integer> live = liveNodes.get();
+        long waitedMillis = sufficientMillis.get();
+        return segment.holders(metadata.view()).stream()
+                .filter(node -> !answered.contains(node))
+                .anyMatch(
+                        node ->
+                                live.contains(node)
+                                        ? waitedMillis < LIVE_MILLIS_MAX
+                                        : waitedMillis < GRACE_MILLIS && !links.isSilent(node));
+    }
+
+    private static List<Integer> nodesOf(List<SegmentRecovery.Answer> told) {
+        return told.stream().map(answer -> answer.replica().node()).toList();
+    }
+
+    private CompletionStage<Outcome> sealAndPropose(List<SegmentRecovery.Answer> told) {
+        if (!isSufficient(told)) {
+            throw Reason.PEER_UNAVAILABLE.refusal(
+                    "expected %d undamaged replicas among nodes %s to answer, found %s; start the missing nodes"
+                            .formatted(
+                                    segment.answersNeeded(),
+                                    segment.replicas(),
+                                    nodesOf(SegmentRecovery.witnesses(told))));
+        }
+        SegmentRecovery found = SegmentRecovery.from(told, segment.answersNeeded());
+        SealQuorum.Targets targets =
+                SealTargets.withSpares(metadata::view, segment, nodesOf(told), liveNodes);
+        return SealQuorum.of(
+                        links,
+                        stored,
+                        segment.state(),
+                        found.count(),
+                        found.source().node(),
+                        targets,
+                        work)
+                .thenCompose(holders -> propose(found, holders))
+                .thenApply(outcome -> warnIfIncomplete(outcome, found, told));
+    }
+
+    private Outcome warnIfIncomplete(
+            Outcome outcome, SegmentRecovery found, List<SegmentRecovery.Answer> told) {
+        if (outcome.isApplied() && !segment.isWholeAt(nodesOf(SegmentRecovery.healthy(told)))) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "{0} was sealed with the {1} entries that nodes {2} can read. Its other replicas are gone or damaged, so later entries may be lost",
+                    stored,
+                    Long.toString(found.count()),
+                    nodesOf(told));
+        }
+        return outcome;
+    }
+
+    private CompletionStage<Outcome> propose(SegmentRecovery found, List<Replica> holders) {
+        var seal =
+                new MetadataCommand.SealReplicated(
+                        stored.id(),
+                        segment.epoch(),
+                        found.source().storeId(),
+                        found.count(),
+                        found.cursor().within(segment.number(), found.count()),
+                        next(),
+                        holders);
+        return sizeOf(found.count())
+                .thenCompose(
+                        size ->
+                                metadata.propose(
+                                        MetadataCommand.SealWithSize.of(seal, stored.id(), size)));
+    }
+
+    /** An empty segment may have no stream to measure. */
+    private CompletionStage<Optional<SegmentSize>> sizeOf(long count) {
+        ClusterMetadata view = metadata.view();
+        return count == 0 && view.featureLevel() >= FeatureLevel.SIZES
+                ? CompletableFuture.completedStage(Optional.of(SegmentSize.EMPTY))
+                : store.sizeForSeal(view, stored, count);
+    }
+
+    /** Needed only where nobody leads the topic. */
+    private Optional<Placement> next() {
+        ClusterMetadata view = metadata.view();
+        return ReplicaPlacement.best(view, List.of(), liveNodes.get()).stream()
+                .findFirst()
+                .map(live -> ReplicaPlacement.next(view, topic, live, liveNodes.get()));
+    }
+}

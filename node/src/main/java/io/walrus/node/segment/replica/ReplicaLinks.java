@@ -1,0 +1,242 @@
+package io.walrus.node.segment.replica;
+
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.Replica;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.RemovedSegments;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.GenerationCommand;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Reply;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** Requests about replicas to other nodes, wherever these are now. Any thread; nothing blocks. */
+final class ReplicaLinks {
+
+    /** Sends a request to another node; fails if no reply came. */
+    interface Sender {
+        Future<Reply> send(NodeMetadata node, Command.OnTopic command);
+    }
+
+    private final int self;
+    private final MetadataService metadata;
+    private final Scheduler scheduler;
+    private final Sender ordered;
+    private final Sender unordered;
+    private final Map<Integer, OutageQueue> outages = new ConcurrentHashMap<>();
+    private BiConsumer<PinnedCommand, Consumer<Reply>> here;
+    private BiFunction<StoredTopic, Command.Fence, CompletionStage<SegmentRecovery.Answer>>
+            fenceHere;
+
+    ReplicaLinks(
+            int self,
+            MetadataService metadata,
+            Scheduler scheduler,
+            Sender ordered,
+            Sender unordered) {
+        this.self = self;
+        this.metadata = metadata;
+        this.scheduler = scheduler;
+        this.ordered = ordered;
+        this.unordered = unordered;
+    }
+
+    /** Sets the handler of requests from this node to itself; call it before the first one. */
+    void answerHere(BiConsumer<PinnedCommand, Consumer<Reply>> requests) {
+        here = requests;
+    }
+
+    /** Likewise, for {@link #fence}. */
+    void fenceHere(
+            BiFunction<StoredTopic, Command.Fence, CompletionStage<SegmentRecovery.Answer>>
+                    fences) {
+        fenceHere = fences;
+    }
+
+    /**
+     * Entries and cursors, in the order of the calls; fails if no reply came. Their epoch
+     * identifies the topic, because epochs keep rising when a topic is deleted and created again.
+     */
+    Future<Reply> replicate(int node, Command.OnTopic command) {
+        AtomicInteger count = outageQueue(node).writesInFlight;
+        count.incrementAndGet();
+        return to(node, command, ordered).andThen(ended -> count.decrementAndGet());
+    }
+
+    /**
+     * Any other request about a segment; it does not delay entries. Fails with a {@link
+     * RefusedException} that names the node if the reply is an error, or if none came.
+     */
+    CompletionStage<Reply> ask(int node, StoredSegment segment, Command.OnTopic command) {
+        var pinned = new PinnedCommand(segment.topic().id(), 0, command);
+        Promise<Reply> answer = Promise.promise();
+        if (node == self) {
+            here.accept(pinned, answer::tryComplete);
+        } else {
+            to(node, pinned, unordered).onComplete(answer);
+        }
+        return unlessRefused(node, answer.future());
+    }
+
+    /** Like {@link #ask}, for FENCE. */
+    CompletionStage<SegmentRecovery.Answer> fence(
+            Replica replica, StoredSegment segment, Command.Fence request) {
+        return replica.node() == self
+                ? fenceHere.apply(segment.topic(), request)
+                : ask(replica.node(), segment, request)
+                        .thenApply(
+                                reply ->
+                                        SegmentRecovery.Answer.of(
+                                                replica, ((Reply.Json) reply).text()));
+    }
+
+    /** Repeats {@link #ask} until it succeeds or {@code isOver}; see {@link OutageQueue}. */
+    CompletionStage<Reply> askUntil(
+            int node,
+            StoredSegment segment,
+            Command.OnTopic command,
+            BooleanSupplier isOver,
+            Consumer<Throwable> failed) {
+        return outageQueue(node).repeat(() -> ask(node, segment, command), isOver, failed);
+    }
+
+    /** Whether the last request to that node got no reply. */
+    boolean isSilent(int node) {
+        return outageQueue(node).isSilent();
+    }
+
+    OutageQueue outageQueue(int node) {
+        OutageQueue known = outages.get(node);
+        return known != null
+                ? known
+                : outages.computeIfAbsent(
+                        node,
+                        first -> new OutageQueue(node, scheduler, segment -> ping(node, segment)));
+    }
+
+    /** Every release with replicas answers this read. */
+    private CompletionStage<Reply> ping(int node, StoredSegment segment) {
+        return ask(node, segment, new Command.Raw(segment.topic().name(), segment.number(), 0, 1));
+    }
+
+    /** Turns an error, or a missing reply, into a {@link RefusedException} that names the node. */
+    static CompletionStage<Reply> unlessRefused(int node, Future<Reply> answer) {
+        var result = new CompletableFuture<Reply>();
+        answer.onComplete(
+                ended -> {
+                    if (ended.failed()) {
+                        result.completeExceptionally(new NoReplyException(node, ended.cause()));
+                    } else if (ended.result() instanceof Reply.Err err) {
+                        result.completeExceptionally(
+                                new RefusedException(err)
+                                        .withMessage(
+                                                "node %d answered: %s"
+                                                        .formatted(node, err.message())));
+                    } else {
+                        result.complete(ended.result());
+                    }
+                });
+        return result;
+    }
+
+    /** The cause of a failure, unless it is a missing reply, which is logged here once per node. */
+    static Optional<String> refusalIn(Throwable failure) {
+        return isUnanswered(failure)
+                ? Optional.empty()
+                : Optional.of(Refusals.of(failure).message());
+    }
+
+    static boolean isUnanswered(Throwable failure) {
+        return failure instanceof NoReplyException
+                || failure.getCause() instanceof NoReplyException;
+    }
+
+    private Future<Reply> to(int node, Command.OnTopic command, Sender sender) {
+        Optional<NodeMetadata> member = metadata.view().node(node);
+        Future<Reply> sent =
+                member.isPresent()
+                        ? sender.send(member.get(), command)
+                        : Future.failedFuture("the node is not a member of the cluster");
+        return sent.andThen(answer -> note(node, answer));
+    }
+
+    private void note(int node, AsyncResult<Reply> answer) {
+        if (answer.succeeded()) {
+            outageQueue(node).answered();
+        } else {
+            Throwable cause = answer.cause();
+            outageQueue(node)
+                    .unanswered(
+                            new NoReplyException(node, cause), String.valueOf(cause.getMessage()));
+        }
+    }
+
+    /**
+     * What the metadata on this node says about a segment; empty once it is removed or replaced.
+     */
+    Optional<SegmentMetadata> known(StoredSegment segment) {
+        return segment.knownIn(metadata.view());
+    }
+
+    /** See {@link RemovedSegments#isObsolete}. */
+    boolean isObsolete(StoredSegment segment) {
+        return RemovedSegments.isObsolete(segment, metadata.view());
+    }
+
+    ClusterMetadata view() {
+        return metadata.view();
+    }
+
+    /** The request that makes a node copy this generation of a segment from the source. */
+    static Command.OnTopic copyRequest(StoredSegment segment, long count, int source) {
+        String topic = segment.topic().name();
+        return segment.generation() == 0
+                ? new Command.Copy(topic, segment.number(), count, source)
+                : new GenerationCommand.Copy(
+                        topic, segment.number(), segment.generation(), count, source);
+    }
+
+    /** Whether all nodes can read the packs of {@link TimedEntry}. */
+    boolean takesPacks() {
+        return metadata.view().featureLevel() >= FeatureLevel.RECORDS;
+    }
+
+    int self() {
+        return self;
+    }
+
+    Scheduler scheduler() {
+        return scheduler;
+    }
+
+    private static final class NoReplyException extends RefusedException {
+        private static final long serialVersionUID = 1L;
+
+        NoReplyException(int node, Throwable cause) {
+            super(
+                    Reason.PEER_UNAVAILABLE,
+                    "node %d did not answer: %s".formatted(node, cause.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package io.walrus.node.segment.replica;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.copy.ReplicaStore;
+import io.walrus.node.storage.format.Payloads;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.PackedWriter;
+import io.walrus.protocol.DumpedHoles;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the entries of a backup in this node's log, in the same way as a copy from another
+ * replica. A compacted segment is written directly in the packed form. Any thread may call; nothing
+ * blocks.
+ */
+public final class RestoredSegments {
+
+    private final SegmentStore segments;
+    private final Map<StoredSegment, CompactedLoad> unfinished = new ConcurrentHashMap<>();
+
+    public RestoredSegments(SegmentStore segments) {
+        this.segments = segments;
+    }
+
+    /** Frees the memory of the compacted segments that a restore has left unfinished. */
+    public void forgetUnfinished() {
+        unfinished.clear();
+    }
+
+    /**
+     * Stores entries with their original times, and seals the segment once it has all of them.
+     * Entries that are already here are skipped, and nothing is stored after a gap.
+     *
+     * @return the number of offsets that this node has; if that is {@code total}, they are on disk
+     * @throws IllegalArgumentException if an entry is not in the format of RAW, or is beyond the
+     *     total
+     */
+    public CompletionStage<Long> load(
+            StoredSegment segment, long total, long offset, List<Buffer> entries) {
+        ReplicaStore store = segments.replicas();
+        if (store.isSealed(segment)) {
+            return CompletableFuture.completedStage(store.count(segment));
+        }
+        check(segment, total, offset, entries);
+        if (segment.generation() > 0) {
+            CompactedLoad load = unfinished.computeIfAbsent(segment, CompactedLoad::new);
+            return segments.onWorker(() -> load.add(total, offset, entries));
+        }
+        CompletionStage<Long> last = CompletableFuture.completedStage(0L);
+        long next = offset;
+        for (TimedEntry.Run run : TimedEntry.byTime(entries)) {
+            CompletionStage<Long> stored =
+                    store.copy(segment, next, run.entries(), run.appendedAt());
+            last = last.thenCompose(before -> stored);
+            next += run.entries().size();
+        }
+        return last.exceptionallyCompose(failure -> startOver(segment, failure))
+                .thenCompose(
+                        count ->
+                                count < total
+                                        ? CompletableFuture.completedStage(count)
+                                        : store.seal(segment, total).thenApply(durable -> count));
+    }
+
+    private static void check(
+            StoredSegment segment, long total, long offset, List<Buffer> entries) {
+        long left = total - offset;
+        for (Buffer entry : entries) {
+            if (DumpedHoles.spanOf(entry) > left) {
+                throw new IllegalArgumentException(
+                        "the entries must end within the total of %d, got %d from offset %d"
+                                .formatted(total, entries.size(), offset));
+            }
+            left -= DumpedHoles.spanOf(entry);
+            if (segment.generation() > 0 && DumpedHoles.isHole(entry)) {
+                continue;
+            }
+            if (entry.length() <= Long.BYTES
+                    || !ReplicaStore.isStoredEntry(Payloads.viewOf(entry, Long.BYTES))) {
+                throw new IllegalArgumentException(
+                        "expected an entry as DUMP returns it, got %d bytes in another format"
+                                .formatted(entry.length()));
+            }
+        }
+    }
+
+    /** A writer accepts nothing after a failed write, so the sender has to repeat the segment. */
+    private CompletionStage<Long> startOver(StoredSegment segment, Throwable failure) {
+        ReplicaStore store = segments.replicas();
+        return store.isSealed(segment)
+                ? CompletableFuture.completedStage(store.count(segment))
+                : store.drop(segment)
+                        .thenCompose(dropped -> CompletableFuture.failedStage(failure));
+    }
+
+    /**
+     * A compacted segment that is being written. It starts again at offset 0 after a failure or a
+     * restart. The lock keeps a request apart from its own repetition.
+     */
+    private final class CompactedLoad {
+        private final StoredSegment segment;
+        private @Nullable PackedWriter writer;
+        private long next;
+
+        CompactedLoad(StoredSegment segment) {
+            this.segment = segment;
+        }
+
+        /** Blocks, and returns the offset at which to continue. */
+        synchronized long add(long total, long offset, List<Buffer> entries) {
+            if (segments.packed().isPacked(segment)) {
+                unfinished.remove(segment, this);
+                return segments.replicas().count(segment);
+            }
+            if (offset > next) {
+                return next;
+            }
+            PackedWriter current =
+                    writer == null ? segments.packed().writer(segment, total) : writer;
+            writer = current;
+            try {
+                long at = offset;
+                for (Buffer entry : entries) {
+                    if (at >= next && !DumpedHoles.isHole(entry)) {
+                        current.add(at, entry.getLong(0), Payloads.viewOf(entry, Long.BYTES));
+                    }
+                    at += DumpedHoles.spanOf(entry);
+                }
+                next = Math.max(next, at);
+                if (next == total) {
+                    current.finish();
+                    unfinished.remove(segment, this);
+                }
+                return next;
+            } catch (RuntimeException failure) {
+                writer = null;
+                next = 0;
+                current.abort();
+                throw failure;
+            }
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.walrus.node.segment.retention;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Decides which topics retention or compaction checks next. A topic is either due, or sleeps until
+ * a deadline, an append or a change of its metadata. Thread-safe; the lock guards all changes.
+ */
+public final class DueTopics {
+
+    private record Deadline(long millis, String topic, boolean endsAtAppend) {}
+
+    private final NavigableSet<String> due = new TreeSet<>();
+
+    /** Read without the lock for every acknowledged append. */
+    private final Map<String, Deadline> sleeping = new ConcurrentHashMap<>();
+
+    private final NavigableSet<Deadline> deadlines =
+            new TreeSet<>(
+                    Comparator.comparingLong(Deadline::millis).thenComparing(Deadline::topic));
+
+    /** Makes a topic due. */
+    public synchronized void add(String topic) {
+        remove(topic);
+        due.add(topic);
+    }
+
+    public synchronized void remove(String topic) {
+        due.remove(topic);
+        Deadline deadline = sleeping.remove(topic);
+        if (deadline != null) {
+            deadlines.remove(deadline);
+        }
+    }
+
+    /** Makes a topic due if it sleeps. */
+    public void wake(String topic) {
+        if (sleeping.containsKey(topic)) {
+            add(topic);
+        }
+    }
+
+    /** Makes a topic due if it sleeps until its next append. */
+    void wakeForAppend(String topic) {
+        Deadline deadline = sleeping.get(topic);
+        if (deadline != null && deadline.endsAtAppend()) {
+            add(topic);
+        }
+    }
+
+    /** Makes all sleeping topics due, and returns whether any topic is due now. */
+    public boolean wakeAll() {
+        return !at(Long.MAX_VALUE).isEmpty();
+    }
+
+    /** Returns when the next topic is due, or {@link Long#MAX_VALUE} if none has a deadline. */
+    public synchronized long nextMillis() {
+        if (!due.isEmpty()) {
+            return 0;
+        }
+        return deadlines.isEmpty() ? Long.MAX_VALUE : deadlines.first().millis();
+    }
+
+    /** Returns the topics that are due, including those whose deadlines are not after this time. */
+    public synchronized List<String> at(long nowMillis) {
+        while (!deadlines.isEmpty() && deadlines.first().millis() <= nowMillis) {
+            add(deadlines.first().topic());
+        }
+        return List.copyOf(due);
+    }
+
+    /**
+     * Call it before reading a topic's entries, so that any later append makes the topic due again.
+     */
+    public synchronized void beginCheck(String topic) {
+        if (!due.contains(topic)) {
+            sleep(new Deadline(Long.MAX_VALUE, topic, true));
+        }
+    }
+
+    /** Sets the deadline of a topic, unless it was woken or removed during its check. */
+    public synchronized void endCheck(String topic, long deadlineMillis) {
+        if (sleeping.containsKey(topic)) {
+            Deadline before = sleeping.get(topic);
+            deadlines.remove(before);
+            sleep(new Deadline(deadlineMillis, topic, before.endsAtAppend()));
+        }
+    }
+
+    /** Lets a topic that is being checked sleep through appends afterwards. */
+    synchronized void ignoreAppends(String topic) {
+        sleeping.computeIfPresent(topic, (name, one) -> new Deadline(one.millis(), name, false));
+    }
+
+    private void sleep(Deadline deadline) {
+        sleeping.put(deadline.topic(), deadline);
+        deadlines.add(deadline);
+    }
+}

@@ -1,0 +1,280 @@
+package io.walrus.node.segment.retention;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.engine.WriteFault;
+import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.Ticker;
+import io.walrus.protocol.Reply;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Collects what retention and rebalancing need to know about every node: its clock and its disk.
+ * Other nodes report both in their reply to METRICS. Any thread; nothing blocks.
+ *
+ * <p>The sizes can be 20 seconds old, or a minute more in an idle cluster with over 1,000 topics.
+ */
+public final class NodeSurvey {
+
+    private static final String WALL = "clock_millis";
+    private static final String STEADY = "steady_clock_millis";
+    private static final String FULL = "disk_full";
+    private static final String FAULT = "write_fault";
+    private static final String STORED = "stored_bytes";
+    private static final String LOGICAL = "logical_bytes";
+    private static final String FREE = "disk_free_bytes";
+    private static final String TOTAL = "disk_total_bytes";
+
+    /** Measuring the log visits every file, so an idle node with more topics does it rarely. */
+    private static final int FEW_TOPICS_MAX = 1_000;
+
+    private static final long IDLE_MEASURE_MILLIS = 60_000;
+
+    private final int self;
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final PeerLinks peers;
+    private final Supplier<Set<Integer>> liveNodes;
+    private final ClusterClock clock;
+    private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> answered = ConcurrentHashMap.newKeySet();
+
+    /** The other nodes that have answered the last request, each with its fault if it has one. */
+    private final Map<Integer, Optional<WriteFault>> others = new ConcurrentHashMap<>();
+
+    private final Map<Integer, DiskUsage> disks = new ConcurrentHashMap<>();
+    private final Supplier<DiskUsage> ownDisk;
+    private final Ticker ticker = new Ticker(this::askAgain);
+    private final AtomicBoolean isMeasuring = new AtomicBoolean();
+    private volatile Set<Integer> drainingAtLastTick = Set.of();
+
+    /** The version of the metadata, and the time, at the last measurement. Guarded by this. */
+    private long measuredVersion = -1;
+
+    private long measuredMillis;
+
+    /**
+     * @param ownDisk measures the disk of this node; it may block
+     */
+    public NodeSurvey(
+            int self,
+            MetadataService metadata,
+            SegmentStore store,
+            PeerLinks peers,
+            Supplier<Set<Integer>> liveNodes,
+            ClusterClock clock,
+            Supplier<DiskUsage> ownDisk) {
+        this.ownDisk = ownDisk;
+        this.self = self;
+        this.metadata = metadata;
+        this.store = store;
+        this.peers = peers;
+        this.liveNodes = liveNodes;
+        this.clock = clock;
+        clock.confirmBy(this::knowsTheTime);
+        store.disk().onChange(ticker::request);
+    }
+
+    public ClusterClock clock() {
+        return clock;
+    }
+
+    /** Returns this node's answer, as keys of METRICS. */
+    public Map<String, Object> report() {
+        var report =
+                new TreeMap<String, Object>(
+                        Map.of(
+                                WALL,
+                                clock.wallMillis(),
+                                STEADY,
+                                clock.steadyMillis(),
+                                FULL,
+                                fullDisks().contains(self)));
+        store.writeFault().ifPresent(fault -> report.put(FAULT, fault.label()));
+        DiskUsage disk = disks.get(self);
+        if (disk != null) {
+            report.putAll(
+                    Map.of(
+                            STORED,
+                            disk.storedBytes(),
+                            LOGICAL,
+                            disk.logicalBytes(),
+                            FREE,
+                            disk.freeBytes(),
+                            TOTAL,
+                            disk.totalBytes()));
+        }
+        return report;
+    }
+
+    /** Returns the last known disk usage of each member. Earlier releases report none. */
+    public Map<Integer, DiskUsage> disks() {
+        return Map.copyOf(disks);
+    }
+
+    /** Whether a majority has answered, so that a wrong clock on this node would be noticed. */
+    private boolean knowsTheTime() {
+        Set<Integer> members = metadata.view().nodes().keySet();
+        return members.stream().filter(node -> node == self || answered.contains(node)).count()
+                > members.size() / 2;
+    }
+
+    /**
+     * Returns why members cannot write: this node as of now, and the others as of their last
+     * answer. Earlier releases report only a full disk.
+     */
+    public SortedMap<Integer, WriteFault> writeFaults() {
+        var faults = new TreeMap<Integer, WriteFault>();
+        others.forEach((node, fault) -> fault.ifPresent(found -> faults.put(node, found)));
+        store.writeFault().ifPresent(fault -> faults.put(self, fault));
+        return faults;
+    }
+
+    /** Returns the other live nodes that answer, each with its fault if it has one. */
+    public Map<Integer, Optional<WriteFault>> liveOthers() {
+        var live = new TreeMap<>(others);
+        live.keySet().retainAll(liveNodes.get());
+        return live;
+    }
+
+    Set<Integer> fullDisks() {
+        SortedMap<Integer, WriteFault> faults = writeFaults();
+        faults.values().removeIf(fault -> fault != WriteFault.DISK_FULL);
+        return faults.keySet();
+    }
+
+    /**
+     * Asks every live or draining node again. Completes when this node's own disk has been checked.
+     */
+    public CompletionStage<Void> refresh() {
+        Set<Integer> members = metadata.view().nodes().keySet();
+        clock.keepOnly(members);
+        answered.retainAll(members);
+        others.keySet().retainAll(members);
+        disks.keySet().retainAll(members);
+        askOthers(node -> true);
+        measureDisk();
+        return store.disk().check();
+    }
+
+    /** Runs while a member has never answered, or cannot write. */
+    public Ticker ticker() {
+        return ticker;
+    }
+
+    private boolean askAgain() {
+        ClusterMetadata view = metadata.view();
+        Set<Integer> faulty = writeFaults().keySet();
+        // A node that has begun to drain may have done so because it cannot write.
+        Predicate<Integer> isNewlyDraining =
+                node -> view.isDraining(node) && !drainingAtLastTick.contains(node);
+        // A node that cannot write needs to know who can take over.
+        Predicate<Integer> isDue =
+                node ->
+                        (node != self && !answered.contains(node))
+                                || faulty.contains(node)
+                                || faulty.contains(self);
+        askOthers(isDue.or(isNewlyDraining));
+        drainingAtLastTick = view.draining();
+        if (fullDisks().contains(self) || !disks.containsKey(self)) {
+            measureDisk();
+        }
+        return view.nodes().keySet().stream().anyMatch(isDue);
+    }
+
+    /** One measurement at a time, since a disk that hangs would block a worker for each. */
+    private void measureDisk() {
+        if (isMeasurementDue() && isMeasuring.compareAndSet(false, true)) {
+            var unused =
+                    store.onWorker(() -> ownDisk.get().withSaved(store.savedBytes(metadata.view())))
+                            .thenAccept(disk -> disks.put(self, disk))
+                            .whenComplete((before, failure) -> isMeasuring.set(false));
+        }
+    }
+
+    private synchronized boolean isMeasurementDue() {
+        ClusterMetadata view = metadata.view();
+        long now = clock.monotonicMillis();
+        if (view.topics().size() > FEW_TOPICS_MAX
+                && view.version() == measuredVersion
+                && now - measuredMillis < IDLE_MEASURE_MILLIS) {
+            return false;
+        }
+        measuredVersion = view.version();
+        measuredMillis = now;
+        return true;
+    }
+
+    private void askOthers(Predicate<Integer> isDue) {
+        for (NodeMetadata node : metadata.view().nodes().values()) {
+            int id = node.id();
+            if (id == self || !isDue.test(id)) {
+                continue;
+            }
+            if (!liveNodes.get().contains(id) && !metadata.view().isDraining(id)) {
+                others.remove(id);
+            } else if (asking.add(id)) {
+                long sentMillis = clock.monotonicMillis();
+                peers.metrics(node)
+                        .onComplete(
+                                reply -> {
+                                    asking.remove(id);
+                                    record(id, sentMillis, reply.result());
+                                });
+            }
+        }
+    }
+
+    /** A slow reply does not show when the clock was read. An earlier release reports no clock. */
+    private void record(int node, long sentMillis, Reply reply) {
+        long roundTripMillis = clock.monotonicMillis() - sentMillis;
+        if (!(reply instanceof Reply.Json json)
+                || roundTripMillis > ClusterClock.TOLERANCE_MILLIS) {
+            others.remove(node);
+            return;
+        }
+        var metrics = new JsonObject(json.text());
+        if (metrics.containsKey(WALL)) {
+            clock.record(
+                    node,
+                    metrics.getLong(WALL),
+                    metrics.getLong(STEADY),
+                    sentMillis + roundTripMillis / 2);
+        }
+        if (metrics.containsKey(STORED)) {
+            disks.put(
+                    node,
+                    new DiskUsage(
+                            metrics.getLong(STORED),
+                            metrics.getLong(FREE),
+                            metrics.getLong(TOTAL),
+                            metrics.getLong(LOGICAL, metrics.getLong(STORED))));
+        }
+        Optional<WriteFault> fault = faultIn(metrics);
+        others.put(node, fault);
+        if (fault.isPresent()) {
+            ticker.request();
+        }
+        answered.add(node);
+    }
+
+    private static Optional<WriteFault> faultIn(JsonObject metrics) {
+        return metrics.getBoolean(FULL, false)
+                ? Optional.of(WriteFault.DISK_FULL)
+                : WriteFault.labelled(metrics.getString(FAULT, ""));
+    }
+}

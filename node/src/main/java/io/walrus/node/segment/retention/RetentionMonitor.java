@@ -1,0 +1,341 @@
+package io.walrus.node.segment.retention;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.Outcome;
+import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.Rollover;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Ticker;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Applies the rules of the topics that this node leads, and seals their open segments by age, one
+ * topic after the other. Any thread; nothing blocks.
+ */
+public final class RetentionMonitor {
+
+    private static final System.Logger LOG = System.getLogger(RetentionMonitor.class.getName());
+
+    /** How long a disk must stay full before an oversized segment is removed to free it. */
+    private static final long RESCUE_DELAY_MILLIS = 3_000;
+
+    private final LeaseHolder self;
+    private final MetadataService metadata;
+    private final TopicSizes sizes;
+    private final Readers readers;
+    private final Rollover rollover;
+    private final SegmentRemoval removal;
+    private final NodeSurvey survey;
+    private final FutureDates futureDates;
+    private final Scheduler scheduler;
+    private final TrimmedSegments trimmed;
+
+    /**
+     * For each segment that is to be removed because of a full disk, the earliest time to do it.
+     */
+    private final Map<StoredSegment, Long> rescues = new ConcurrentHashMap<>();
+
+    private final SerialTask rounds = new SerialTask(this::applyNext);
+
+    /** The topics that the current pass has not reached yet; used by one round at a time. */
+    private Iterator<String> pass = Collections.emptyIterator();
+
+    private final DueTopics due = new DueTopics();
+
+    /** The cluster's rule at the last change of the metadata. */
+    private volatile RetentionRule clusterRule = RetentionRule.EVERYTHING;
+
+    public RetentionMonitor(
+            LeaseHolder self,
+            MetadataService metadata,
+            TopicSizes sizes,
+            Readers readers,
+            Rollover rollover,
+            SegmentRemoval removal,
+            NodeSurvey survey,
+            Scheduler scheduler) {
+        this.scheduler = scheduler;
+        this.self = self;
+        this.metadata = metadata;
+        this.sizes = sizes;
+        this.readers = readers;
+        this.rollover = rollover;
+        this.removal = removal;
+        this.survey = survey;
+        this.trimmed = new TrimmedSegments(self, metadata, sizes, rollover, removal, scheduler);
+        this.futureDates = new FutureDates(survey.clock());
+    }
+
+    /**
+     * Returns what a rule would remove from a topic that this node leads, if nothing were added.
+     */
+    public CompletionStage<RetentionPlan> preview(TopicMetadata topic, RetentionRule rule) {
+        return slowest(topic, rule)
+                .thenCombine(sizes.of(topic), (reader, known) -> facts(topic, rule, reader, known))
+                .thenApply(RetentionPlan::preview);
+    }
+
+    private CompletionStage<Optional<Readers.Slowest>> slowest(
+            TopicMetadata topic, RetentionRule rule) {
+        return rule.unread()
+                ? readers.slowest(topic)
+                : CompletableFuture.completedStage(Optional.empty());
+    }
+
+    private RetentionPlan.Facts facts(
+            TopicMetadata topic,
+            RetentionRule rule,
+            Optional<Readers.Slowest> reader,
+            Map<Integer, SegmentSize> known) {
+        ClusterMetadata view = metadata.view();
+        // Below that level, a reader would take the removed holes for entries that it has missed.
+        boolean removesHoles = view.featureLevel() >= FeatureLevel.SAFEGUARDS;
+        return new RetentionPlan.Facts(
+                view,
+                topic,
+                rule,
+                futureDates.corrected(topic, known),
+                reader.map(one -> removesHoles ? one.unread() : one.position()).stream().toList(),
+                survey.fullDisks(),
+                survey.clock().isConfirmed() ? survey.clock().earliestMillis() : 0,
+                survey.clock().latestMillis());
+    }
+
+    /** Periodically; joins a pass over the topics that is in progress. */
+    public void monitor() {
+        futureDates.keepOnly(metadata.view());
+        rescues.keySet()
+                .removeIf(
+                        segment ->
+                                survey.fullDisks().isEmpty()
+                                        || segment.isRemovedIn(metadata.view()));
+        survey.refresh().whenComplete((checked, failure) -> rounds.request());
+    }
+
+    /** Has the next pass check the changed topics, if this node applies a rule to them. */
+    public void onChange(ViewChange change) {
+        ClusterMetadata view = change.view();
+        boolean hasNewRule = !clusterRule.equals(view.retention());
+        clusterRule = view.retention();
+        if (change.topics().isEmpty()) {
+            survey.ticker().request();
+        }
+        for (String name :
+                change.topics().filter(names -> !hasNewRule).orElse(view.topics().keySet())) {
+            if (metadata.view().topic(name).filter(this::isDue).isPresent()) {
+                due.add(name);
+            } else {
+                due.wake(name);
+            }
+        }
+    }
+
+    /** Has the next pass check a topic that has new entries. Cheap enough for every append. */
+    public void onAppended(String topic) {
+        due.wakeForAppend(topic);
+    }
+
+    /** Asks other nodes while something about them is unknown or urgent. */
+    public Ticker surveyTicker() {
+        return survey.ticker();
+    }
+
+    /** Starts to remove the segments that a trim has emptied. */
+    public void freeTrimmed(StoredTopic topic) {
+        var unused = trimmed.free(topic);
+    }
+
+    /** The coordinators of groups remove the old segments of internal topics themselves. */
+    private boolean isDue(TopicMetadata topic) {
+        return !topic.isInternal()
+                && (hasPlan(topic) || TrimmedSegments.hasAny(topic))
+                && topic.openSegment().filter(self::opened).isPresent();
+    }
+
+    private boolean hasPlan(TopicMetadata topic) {
+        return hasRule(topic) || RetentionPlan.sealsByAge(metadata.view(), topic);
+    }
+
+    private boolean hasRule(TopicMetadata topic) {
+        return !metadata.view().retentionOf(topic).equals(RetentionRule.EVERYTHING);
+    }
+
+    private CompletionStage<Void> applyNext() {
+        if (!pass.hasNext()) {
+            // A full disk concerns every topic.
+            pass =
+                    due.at(
+                                    survey.fullDisks().isEmpty()
+                                            ? survey.clock().latestMillis()
+                                            : Long.MAX_VALUE)
+                            .iterator();
+        }
+        if (!pass.hasNext()) {
+            return CompletableFuture.completedStage(null);
+        }
+        String name = pass.next();
+        if (pass.hasNext()) {
+            rounds.request();
+        }
+        due.remove(name);
+        Optional<TopicMetadata> topic = metadata.view().topic(name).filter(this::isDue);
+        if (topic.isEmpty()) {
+            return CompletableFuture.completedStage(null);
+        }
+        due.beginCheck(name);
+        StoredTopic stored = StoredTopic.of(topic.get());
+        return CompletableFuture.completedStage(stored)
+                .thenCompose(trimmed::free)
+                .thenCompose(
+                        freed ->
+                                stored.knownIn(metadata.view())
+                                        .filter(this::hasPlan)
+                                        .map(this::apply)
+                                        .orElseGet(
+                                                () ->
+                                                        CompletableFuture.completedStage(
+                                                                Long.MAX_VALUE)))
+                .handle(
+                        (nextMillis, failure) -> {
+                            boolean isUnfinished =
+                                    failure != null
+                                            || stored.knownIn(metadata.view())
+                                                    .filter(TrimmedSegments::canFree)
+                                                    .isPresent();
+                            due.endCheck(name, isUnfinished ? 0 : nextMillis);
+                            return null;
+                        });
+    }
+
+    /** Completes with the time of the next check. */
+    private CompletionStage<Long> apply(TopicMetadata topic) {
+        RetentionRule rule = metadata.view().retentionOf(topic);
+        return CompletableFuture.completedStage(rule)
+                .thenCompose(now -> measure(topic, now))
+                .thenCompose(
+                        known ->
+                                slowest(topic, rule)
+                                        .thenCompose(
+                                                reader ->
+                                                        apply(
+                                                                facts(topic, rule, reader, known),
+                                                                reader)))
+                .exceptionally(
+                        failure -> {
+                            tell(topic, Refusals.of(failure).message());
+                            return 0L;
+                        });
+    }
+
+    /** Without a rule, only the first entry of the open segment sets the time of the next check. */
+    private CompletionStage<Map<Integer, SegmentSize>> measure(
+            TopicMetadata topic, RetentionRule rule) {
+        if (!rule.equals(RetentionRule.EVERYTHING)) {
+            return sizes.of(topic);
+        }
+        return sizes.ofOpen(topic)
+                .thenApply(
+                        open -> {
+                            if (!open.isEmpty()) {
+                                due.ignoreAppends(topic.name());
+                            }
+                            return open;
+                        });
+    }
+
+    private CompletionStage<Long> apply(
+            RetentionPlan.Facts facts, Optional<Readers.Slowest> reader) {
+        TopicMetadata topic = facts.topic();
+        RetentionPlan plan = RetentionPlan.of(facts);
+        long nextMillis = RetentionPlan.nextCheckMillis(facts);
+        if (plan.closesOpen()) {
+            SegmentMetadata open = topic.lastSegment();
+            CompletionStage<Void> sealed = rollover.start(StoredSegment.of(topic, open.number()));
+            if (!survey.fullDisks().isEmpty()) {
+                sealed.thenRun(rounds::request);
+            }
+        }
+        if (!plan.removesAny() || plan.freesFullDisk() && !isRescueDue(topic)) {
+            return CompletableFuture.completedStage(nextMillis);
+        }
+        return removal.removeBefore(
+                        topic, plan.before(), facts.rule(), reader.map(Readers.Slowest::position))
+                .thenAccept(outcome -> tell(topic, plan, outcome))
+                .thenApply(removed -> nextMillis);
+    }
+
+    /** Ordinary removals may be freeing the disk at this moment. */
+    private boolean isRescueDue(TopicMetadata topic) {
+        long now = survey.clock().monotonicMillis();
+        Long due =
+                rescues.putIfAbsent(
+                        StoredSegment.of(topic, topic.firstSegment().number()),
+                        now + RESCUE_DELAY_MILLIS);
+        if (due == null) {
+            scheduler.schedule(RESCUE_DELAY_MILLIS, rounds::request);
+        }
+        return due != null && now >= due;
+    }
+
+    private void tell(TopicMetadata topic, RetentionPlan plan, Outcome outcome) {
+        if (outcome.isApplied()) {
+            metadata.view().topic(topic.name()).ifPresent(this::tellMissed);
+            LOG.log(
+                    plan.freesFullDisk() ? System.Logger.Level.WARNING : System.Logger.Level.INFO,
+                    "removed {0} segments of {1} with {2} entries; the topic now begins at segment {3}{4}",
+                    plan.segments(),
+                    topic.name(),
+                    plan.entries(),
+                    plan.before(),
+                    plan.freesFullDisk()
+                            ? ". A disk is full and one segment exceeded the whole limit, so fewer entries remain than the rule allows"
+                            : "");
+        } else {
+            tell(topic, outcome.toString());
+        }
+    }
+
+    private void tellMissed(TopicMetadata topic) {
+        readers.positions(topic)
+                .thenAccept(all -> all.forEach((name, place) -> tellMissed(topic, name, place)));
+    }
+
+    private static void tellMissed(TopicMetadata topic, String cursor, CursorPosition place) {
+        long missed = topic.missedFrom(place);
+        if (missed > 0) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "cursor {0} of {1} is at {2}, and retention removed {3} entries that it had not read",
+                    cursor,
+                    topic.name(),
+                    place,
+                    missed);
+        }
+    }
+
+    private static void tell(TopicMetadata topic, String why) {
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "could not remove old segments of {0} and will try again: {1}",
+                topic.name(),
+                why);
+    }
+}

@@ -1,0 +1,229 @@
+package io.walrus.node.segment.retention;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.Usage;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Finds the sizes of a topic's segments. A size that was not recorded with the seal is measured on
+ * a whole replica, here or on another node. Any thread; nothing blocks.
+ */
+public final class TopicSizes {
+
+    private static final String STORED = "storedBytes";
+
+    private final LeaseHolder self;
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final PeerLinks peers;
+
+    public TopicSizes(
+            LeaseHolder self, MetadataService metadata, SegmentStore store, PeerLinks peers) {
+        this.self = self;
+        this.metadata = metadata;
+        this.store = store;
+        this.peers = peers;
+    }
+
+    /** By segment; those of nodes that do not answer are missing. */
+    public CompletionStage<Map<Integer, SegmentSize>> of(TopicMetadata topic) {
+        var known = new HashMap<Integer, SegmentSize>();
+        var unrecorded = new ArrayList<SegmentMetadata>();
+        for (SegmentMetadata segment : topic.segments()) {
+            segment.size()
+                    .ifPresentOrElse(
+                            size -> known.put(segment.number(), size),
+                            () -> unrecorded.add(segment));
+        }
+        return store.sizes(topic, unrecorded)
+                .thenCompose(
+                        here -> {
+                            known.putAll(here);
+                            return withOthers(topic, known);
+                        });
+    }
+
+    /** Measures only the open segment, which this node leads. */
+    CompletionStage<Map<Integer, SegmentSize>> ofOpen(TopicMetadata topic) {
+        SegmentMetadata open = topic.lastSegment();
+        return store.reads().readableCount(StoredSegment.of(topic, open.number())) == 0
+                ? CompletableFuture.completedStage(Map.of())
+                : store.sizes(topic, List.of(open));
+    }
+
+    private CompletionStage<Map<Integer, SegmentSize>> withOthers(
+            TopicMetadata topic, Map<Integer, SegmentSize> here) {
+        return askHolders(
+                        topic,
+                        segment ->
+                                !here.containsKey(segment.number())
+                                        && segment.count().orElse(0) > 0)
+                .thenApply(
+                        answers -> {
+                            var sizes = new HashMap<Integer, SegmentSize>();
+                            answers.forEach(answer -> sizes.putAll(parse(answer, topic)));
+                            sizes.putAll(here);
+                            return sizes;
+                        });
+    }
+
+    /** Measures each segment on this node if it is here, and otherwise on one that holds it. */
+    public CompletionStage<Usage> usage(TopicMetadata topic) {
+        List<SegmentMetadata> unrecorded =
+                topic.segments().stream()
+                        .filter(segment -> segment.size().isEmpty() && segment.count().isPresent())
+                        .toList();
+        return store.sizes(topic, unrecorded)
+                .thenCompose(measured -> store.onWorker(() -> usageHere(topic, measured)))
+                .thenCompose(
+                        here ->
+                                askHolders(topic, segment -> !here.containsKey(segment.number()))
+                                        .thenApply(answers -> usage(topic, here, answers)));
+    }
+
+    private Map<Integer, Usage.Size> usageHere(
+            TopicMetadata topic, Map<Integer, SegmentSize> measured) {
+        var here = new HashMap<Integer, Usage.Size>();
+        for (SegmentMetadata segment : topic.segments()) {
+            if (segment.isSealedEmpty() || segment.isUnused() || segment.isGivenUp()) {
+                here.put(segment.number(), Usage.Size.NONE);
+            } else if (segment.isAt(self.nodeId(), self.storeId())) {
+                long stored = storedBytes(topic, segment.number());
+                long bytes =
+                        segment.size()
+                                .or(() -> Optional.ofNullable(measured.get(segment.number())))
+                                .filter(
+                                        size ->
+                                                store.packed()
+                                                        .isPacked(
+                                                                StoredSegment.of(
+                                                                        topic, segment.number())))
+                                .map(SegmentSize::bytes)
+                                .orElse(stored);
+                if (stored > 0 || segment.count().isEmpty()) {
+                    here.put(segment.number(), new Usage.Size(bytes, stored));
+                }
+            }
+        }
+        return here;
+    }
+
+    private long storedBytes(TopicMetadata topic, int segment) {
+        return store.packed().storedBytes(StoredSegment.of(topic, segment));
+    }
+
+    /** An earlier release reports no stored size, because it does not compress. */
+    private static Usage usage(
+            TopicMetadata topic, Map<Integer, Usage.Size> here, List<JsonObject> answers) {
+        var sizes = new HashMap<>(here);
+        for (SegmentMetadata segment : topic.segments()) {
+            answers.stream()
+                    .map(answer -> answer.getJsonObject(Integer.toString(segment.number())))
+                    .filter(Objects::nonNull)
+                    .max(Comparator.comparing(size -> size.getLong("entries")))
+                    .map(
+                            size ->
+                                    new Usage.Size(
+                                            size.getLong("bytes"),
+                                            size.getLong(STORED, size.getLong("bytes"))))
+                    .ifPresent(size -> sizes.putIfAbsent(segment.number(), size));
+        }
+        return new Usage(sizes, sizes.size() == topic.segments().size());
+    }
+
+    /** Asks all other holders of the wanted segments, since the first may be down. */
+    private CompletionStage<List<JsonObject>> askHolders(
+            TopicMetadata topic, Predicate<SegmentMetadata> isWanted) {
+        ClusterMetadata view = metadata.view();
+        List<CompletableFuture<JsonObject>> answers =
+                topic.segments().stream()
+                        .filter(isWanted)
+                        .flatMap(segment -> segment.holders(view).stream())
+                        .filter(id -> id != self.nodeId())
+                        .distinct()
+                        .sorted()
+                        .flatMap(id -> view.node(id).stream())
+                        .map(node -> ask(node, topic).toCompletableFuture())
+                        .toList();
+        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+                .thenApply(all -> answers.stream().map(CompletableFuture::join).toList());
+    }
+
+    private CompletionStage<JsonObject> ask(NodeMetadata node, TopicMetadata topic) {
+        return peers.askBriefly(
+                        node, new PinnedCommand(topic.id(), 0, new Command.Sizes(topic.name())))
+                .map(reply -> new JsonObject(reply instanceof Reply.Json json ? json.text() : "{}"))
+                .otherwise(noAnswer -> new JsonObject())
+                .toCompletionStage();
+    }
+
+    /** A node of an earlier release also reports its partial copies, which are left out. */
+    private static Map<Integer, SegmentSize> parse(JsonObject told, TopicMetadata topic) {
+        var sizes = new HashMap<Integer, SegmentSize>();
+        for (String number : told.fieldNames()) {
+            JsonObject size = told.getJsonObject(number);
+            sizes.put(
+                    Integer.parseInt(number),
+                    new SegmentSize(
+                            size.getLong("entries"),
+                            size.getLong("bytes"),
+                            size.getLong("oldestMillis"),
+                            size.getLong("newestMillis")));
+        }
+        Map<Integer, Long> counts = topic.sealedCounts();
+        sizes.entrySet()
+                .removeIf(
+                        size ->
+                                size.getValue().entries()
+                                        != counts.getOrDefault(size.getKey(), -1L));
+        return sizes;
+    }
+
+    /** Answers another node: what is here. */
+    public void answer(TopicMetadata topic, Consumer<Reply> answer) {
+        store.sizes(topic, topic.segments())
+                .thenCompose(sizes -> store.onWorker(() -> write(topic, sizes)))
+                .whenComplete(
+                        (reply, failure) ->
+                                answer.accept(failure == null ? reply : Refusals.of(failure)));
+    }
+
+    private Reply write(TopicMetadata topic, Map<Integer, SegmentSize> sizes) {
+        var json = new JsonObject();
+        sizes.forEach(
+                (number, size) ->
+                        json.put(
+                                number.toString(),
+                                new JsonObject()
+                                        .put("entries", size.entries())
+                                        .put("bytes", size.bytes())
+                                        .put(STORED, storedBytes(topic, number))
+                                        .put("oldestMillis", size.oldestMillis())
+                                        .put("newestMillis", size.newestMillis())));
+        return new Reply.Json(json.encode());
+    }
+}

@@ -1,0 +1,179 @@
+package io.walrus.node.storage.copy;
+
+import static io.walrus.node.storage.format.SegmentStreams.streamOf;
+
+import io.walrus.node.storage.engine.SegmentStateException;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.PackOptions;
+import io.walrus.node.storage.packed.PackedSegments;
+import io.walrus.node.storage.packed.PackedWriter;
+import io.walrus.node.task.Reservation;
+import io.walrus.wal.Wal;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rewrites this node's copy of a sealed segment into the packed form, one block per step. Readers
+ * use the original until the last step has made the packed form durable.
+ *
+ * <p>The methods block, and run on one storage worker at a time.
+ */
+public final class PackJob {
+
+    /** A cursor of this name on the original records that it does not compress. */
+    private static final String INCOMPRESSIBLE = "incompressible";
+
+    /** The job gives up early if this many blocks have not shrunk enough. */
+    private static final int SAMPLE_BLOCKS = 64;
+
+    /** A block exists as it was read, as sections, compressed, and decompressed again. */
+    private static final int BLOCK_COPIES = 5;
+
+    /** How far the job has come. */
+    public enum State {
+        RUNNING,
+        PACKED,
+        /** The segment does not compress, or has an entry that is too large for the memory. */
+        LEFT_ALONE
+    }
+
+    private final Wal wal;
+    private final PackedSegments packed;
+    private final ReplicaStore replicas;
+    private final PackOptions options;
+    private final StoredSegment segment;
+    private final long count;
+    private final Reservation memory;
+
+    private @Nullable PackedWriter writer;
+    private State state = State.RUNNING;
+    private long next;
+    private long entryBytes;
+    private long logicalBytes;
+
+    public PackJob(
+            Wal wal,
+            PackedSegments packed,
+            ReplicaStore replicas,
+            PackOptions options,
+            StoredSegment segment,
+            long count,
+            Reservation memory) {
+        this.wal = wal;
+        this.packed = packed;
+        this.replicas = replicas;
+        this.options = options;
+        this.segment = segment;
+        this.count = count;
+        this.memory = memory;
+    }
+
+    public State state() {
+        return state;
+    }
+
+    /** The disk space of the original, once the job has started. */
+    public long logicalBytes() {
+        return logicalBytes;
+    }
+
+    /** Does the next step, and returns the number of bytes that it has read. */
+    public long step() {
+        if (writer == null) {
+            begin();
+            return 0;
+        }
+        long before = entryBytes;
+        if (next < count) {
+            packBlock(writer);
+        } else {
+            finish(writer);
+        }
+        return entryBytes - before;
+    }
+
+    /** Deletes what an unfinished job has written. Call it after the last step, or a failure. */
+    public void close() {
+        if (writer != null) {
+            writer.abort();
+        }
+    }
+
+    private void begin() {
+        if (packed.isPacked(segment)) {
+            // An earlier deletion of the original has failed.
+            packed.deleteOriginal(segment);
+            state = State.PACKED;
+        } else if (wal.cursor(streamOf(segment), INCOMPRESSIBLE).isPresent()) {
+            leaveAlone();
+        } else {
+            logicalBytes = wal.usedBytes(streamOf(segment));
+            memory.resize((long) BLOCK_COPIES * options.blockBytes());
+            writer = packed.writer(segment, count);
+        }
+    }
+
+    private void packBlock(PackedWriter out) {
+        long from = next;
+        int blocks = out.blockCount();
+        replicas.read(
+                segment,
+                from,
+                () ->
+                        wal.visit(
+                                streamOf(segment),
+                                from,
+                                (offset, millis, stored) ->
+                                        add(out, offset, millis, stored)
+                                                && next < count
+                                                && out.blockCount() == blocks));
+        if (state == State.RUNNING && next == from) {
+            throw new SegmentStateException(
+                    "expected %d entries in %s, found %d".formatted(count, segment, from));
+        }
+        // The original also has frame headers, and its entries may differ in size.
+        double readBytes = Math.max((double) entryBytes, (double) logicalBytes * next / count);
+        if (out.blockCount() == SAMPLE_BLOCKS && !hasShrunk(out, readBytes)) {
+            markIncompressible();
+        }
+    }
+
+    private boolean add(PackedWriter out, long offset, long millis, ByteBuffer stored) {
+        long needed = (long) BLOCK_COPIES * stored.remaining();
+        if (stored.remaining() > options.blockBytes() && needed > memory.bytes()) {
+            if (needed > memory.budget().limitBytes()) {
+                leaveAlone();
+                return false;
+            }
+            memory.resize(needed);
+        }
+        entryBytes += stored.remaining();
+        out.add(offset, millis, stored);
+        next = offset + 1;
+        return true;
+    }
+
+    private void finish(PackedWriter out) {
+        out.writeBlock();
+        if (hasShrunk(out, (double) logicalBytes)) {
+            out.finish();
+            state = State.PACKED;
+        } else {
+            markIncompressible();
+        }
+    }
+
+    private boolean hasShrunk(PackedWriter out, double originalBytes) {
+        return out.storedBytes() <= options.ratioMax() * originalBytes;
+    }
+
+    private void markIncompressible() {
+        wal.commit(streamOf(segment), INCOMPRESSIBLE, 0);
+        leaveAlone();
+    }
+
+    private void leaveAlone() {
+        packed.leaveAlone(segment);
+        state = State.LEFT_ALONE;
+    }
+}

@@ -1,0 +1,82 @@
+package io.walrus.node.storage.copy;
+
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.ProducerTable;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Builds the {@link ProducerTable} of a segment from the headers of its entries, which it must see
+ * in order from the first. A follower calls only the synchronized methods, from any thread.
+ */
+public final class ProducerScan {
+
+    private final ProducerTable table = new ProducerTable();
+    private long end;
+
+    /** The latest entries, whose numbers are consecutive; they are not in the table yet. */
+    private long producer = ProducerSequence.NONE.producer();
+
+    private long nextSequence;
+    private int count;
+    private long transaction;
+
+    /** The number of entries that it has seen. */
+    long end() {
+        return end;
+    }
+
+    /** Adds entries as long as they are the next ones and have a known header. */
+    synchronized void addAll(long offset, List<ByteBuffer> stored) {
+        for (int i = 0; i < stored.size() && offset + i == end; i++) {
+            if (EntryHeader.isOn(stored.get(i))) {
+                add(stored.get(i));
+            }
+        }
+    }
+
+    /** Hands over what it has seen of a segment that is now sealed. */
+    synchronized void reportTo(SealedProducers sealed, StoredSegment segment) {
+        sealed.remember(segment, end, table());
+    }
+
+    public void add(ByteBuffer stored) {
+        ProducerSequence mark = EntryHeader.markOf(end, stored);
+        long number =
+                EntryHeader.isTransactional(stored) ? EntryHeader.transactionOf(end, stored) : 0;
+        if (mark.producer() != producer
+                || number != transaction
+                || mark.sequence() != nextSequence
+                || count == Integer.MAX_VALUE) {
+            endRun();
+        }
+        if (!mark.isNone()) {
+            producer = mark.producer();
+            nextSequence = mark.sequence() + 1;
+            transaction = number;
+            count++;
+        } else if (number != 0) {
+            table.transactions().addMarker(number, EntryHeader.commits(stored), end);
+        }
+        end++;
+    }
+
+    public ProducerTable table() {
+        endRun();
+        return table;
+    }
+
+    private void endRun() {
+        if (count > 0) {
+            table.stored(
+                    table.begin(new ProducerSequence(producer, nextSequence - count), count),
+                    end - count);
+            if (transaction != 0) {
+                table.storedIn(transaction, producer, end - count, count);
+            }
+            count = 0;
+        }
+    }
+}

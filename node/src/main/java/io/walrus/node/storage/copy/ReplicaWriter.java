@@ -1,0 +1,272 @@
+package io.walrus.node.storage.copy;
+
+import io.walrus.node.storage.engine.SegmentStateException;
+import io.walrus.node.storage.producer.QueuedAppend;
+import io.walrus.wal.Entry;
+import io.walrus.wal.Wal;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+
+/**
+ * Stores the entries of a segment that another node leads or has, in order and without a gap.
+ *
+ * <p>Any thread may call. Work waits in a queue and is done by one storage worker at a time, so
+ * that what comes behind a fence is refused, whenever it was sent.
+ */
+final class ReplicaWriter {
+
+    private static final int AT_ONCE_ENTRIES_MAX = 16;
+    private static final int COMPARED_BYTES = 256 << 10;
+
+    private final String stream;
+    private final Wal wal;
+    private final Executor workers;
+    private final Queue<Runnable> queue = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean draining = new AtomicBoolean();
+
+    /** Kept up to date, so that this node can take over the topic without reading the segment. */
+    private final ProducerScan producers = new ProducerScan();
+
+    /** The rest is used by the thread that drains the queue. */
+    private boolean isFenced;
+
+    /** The end of what was handed to the log; negative until it is known. */
+    private long next = -1;
+
+    private CompletionStage<Long> lastWrite;
+    private CompletionStage<Void> lastMove = CompletableFuture.completedStage(null);
+
+    ReplicaWriter(String stream, Wal wal, Executor workers, boolean isFenced) {
+        this.isFenced = isFenced;
+        this.stream = stream;
+        this.wal = wal;
+        this.workers = workers;
+    }
+
+    /**
+     * Stores entries from the segment's leader; those that are here already are left out, and
+     * nothing is stored behind a gap.
+     *
+     * @param appendedAt the time that the leader's log has for them
+     * @return how many entries of the segment are stored as the fsync policy promises, the last of
+     *     these included if there was no gap; fails if the segment is fenced, or has other bytes at
+     *     one of these offsets
+     */
+    CompletionStage<Long> store(long offset, List<ByteBuffer> entries, Instant appendedAt) {
+        CompletionStage<Long> stored = storeAtOnce(offset, entries, appendedAt);
+        return stored != null
+                ? stored
+                : inTurn(
+                        () -> {
+                            requireNotFenced();
+                            requireSame(offset, entries);
+                            return append(offset, entries, appendedAt);
+                        });
+    }
+
+    /**
+     * Stores a few entries on this thread if they are the next ones, nobody else is at work and the
+     * log only copies them into memory; else null. It saves two changes of threads.
+     */
+    private CompletionStage<Long> storeAtOnce(
+            long offset, List<ByteBuffer> entries, Instant appendedAt) {
+        if (entries.size() > AT_ONCE_ENTRIES_MAX || !draining.compareAndSet(false, true)) {
+            return null;
+        }
+        try {
+            boolean isNext = queue.isEmpty() && !isFenced && offset == next;
+            return isNext && QueuedAppend.bytesOf(entries) <= QueuedAppend.AT_ONCE_BYTES_MAX
+                    ? wal.tryAppendBatchAsync(stream, entries, appendedAt)
+                            .map(appended -> appended(entries, appended))
+                            .orElse(null)
+                    : null;
+        } catch (RuntimeException | Error refused) {
+            return CompletableFuture.failedStage(refused);
+        } finally {
+            draining.set(false);
+            if (!queue.isEmpty()) {
+                schedule();
+            }
+        }
+    }
+
+    /** The same for entries that another node has; also behind a fence. */
+    CompletionStage<Long> copy(long offset, List<ByteBuffer> entries, Instant appendedAt) {
+        return inTurn(() -> append(offset, entries, appendedAt));
+    }
+
+    /**
+     * Takes nothing more from the segment's leader. Completes with the number of entries when the
+     * log has all that it was given.
+     */
+    CompletionStage<Long> fence() {
+        return inTurn(
+                () -> {
+                    isFenced = true;
+                    return lastMove.exceptionally(refused -> null).thenCompose(moved -> written());
+                });
+    }
+
+    /** Runs work that deletes the stream, after the writes before it; the segment stays fenced. */
+    CompletionStage<Void> clear(Runnable delete) {
+        return fence().exceptionally(unwritable -> 0L)
+                .thenCompose(
+                        count ->
+                                inTurn(
+                                        () -> {
+                                            delete.run();
+                                            next = -1;
+                                            lastWrite = null;
+                                            return CompletableFuture.<Void>completedStage(null);
+                                        }));
+    }
+
+    /** The producers of the entries that this writer has stored. */
+    ProducerScan producers() {
+        return producers;
+    }
+
+    /**
+     * Moves the shared cursor in the name of the segment's leader, unless that is fenced.
+     *
+     * @param tryMove moves it without blocking, or returns null; tried if no other work is queued
+     * @param move moves it on a storage worker
+     */
+    CompletionStage<Void> moveCursor(
+            Supplier<CompletionStage<Void>> tryMove, Supplier<CompletionStage<Void>> move) {
+        if (draining.compareAndSet(false, true)) {
+            try {
+                CompletionStage<Void> moved = queue.isEmpty() && !isFenced ? tryMove.get() : null;
+                if (moved != null) {
+                    lastMove = moved;
+                    return moved;
+                }
+            } finally {
+                draining.set(false);
+                if (!queue.isEmpty()) {
+                    schedule();
+                }
+            }
+        }
+        return inTurn(
+                () -> {
+                    requireNotFenced();
+                    lastMove = move.get();
+                    return lastMove;
+                });
+    }
+
+    private void requireNotFenced() {
+        if (isFenced) {
+            throw new SegmentStateException(stream + " no longer accepts writes from its leader");
+        }
+    }
+
+    /**
+     * Compares resent entries with those in the log. They differ only if two runs of a node have
+     * written the same segment, so a difference also fences it. Entries that are not readable yet
+     * came from the same leader a moment ago.
+     */
+    private void requireSame(long offset, List<ByteBuffer> entries) {
+        long readableEnd =
+                offset < end() ? Math.min(wal.endOffset(stream), offset + entries.size()) : 0;
+        long at = offset;
+        while (at < readableEnd) {
+            for (Entry stored : wal.readAt(stream, at, COMPARED_BYTES)) {
+                if (at < readableEnd
+                        && !stored.payload().equals(entries.get((int) (at - offset)))) {
+                    isFenced = true;
+                    throw new SegmentStateException(
+                            "%s already has a different entry at offset %d; its leader may be running on an old copy of its directory"
+                                    .formatted(stream, at));
+                }
+                at++;
+            }
+        }
+    }
+
+    private CompletionStage<Long> append(
+            long offset, List<ByteBuffer> entries, Instant appendedAt) {
+        long end = end();
+        int known = (int) Math.min(entries.size(), end - offset);
+        if (offset > end || known == entries.size()) {
+            return written();
+        }
+        List<ByteBuffer> fresh = entries.subList(known, entries.size());
+        CompletionStage<Long> firstOffset = wal.appendBatchAsync(stream, fresh, appendedAt);
+        next = end;
+        return appended(fresh, firstOffset);
+    }
+
+    private CompletionStage<Long> appended(
+            List<ByteBuffer> entries, CompletionStage<Long> firstOffset) {
+        int count = entries.size();
+        producers.addAll(next, entries);
+        next += count;
+        lastWrite = firstOffset.thenApply(first -> first + count);
+        return lastWrite;
+    }
+
+    /** Only the first append creates the stream, so a fence alone leaves nothing on the disk. */
+    private long end() {
+        if (next < 0 && wal.exists(stream)) {
+            next = wal.endOffset(stream);
+        }
+        return Math.max(0, next);
+    }
+
+    private CompletionStage<Long> written() {
+        long end = end();
+        return lastWrite == null ? CompletableFuture.completedStage(end) : lastWrite;
+    }
+
+    private <T> CompletionStage<T> inTurn(Supplier<CompletionStage<T>> work) {
+        var done = new CompletableFuture<T>();
+        queue.add(
+                () -> {
+                    try {
+                        work.get()
+                                .whenComplete(
+                                        (result, failure) -> {
+                                            if (failure == null) {
+                                                done.complete(result);
+                                            } else {
+                                                done.completeExceptionally(failure);
+                                            }
+                                        });
+                    } catch (RuntimeException | Error refused) {
+                        done.completeExceptionally(refused);
+                    }
+                });
+        schedule();
+        return done;
+    }
+
+    private void schedule() {
+        if (draining.compareAndSet(false, true)) {
+            workers.execute(this::drain);
+        }
+    }
+
+    private void drain() {
+        try {
+            Runnable next;
+            while ((next = queue.poll()) != null) {
+                next.run();
+            }
+        } finally {
+            draining.set(false);
+        }
+        if (!queue.isEmpty()) {
+            schedule();
+        }
+    }
+}

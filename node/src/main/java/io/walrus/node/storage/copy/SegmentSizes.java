@@ -1,0 +1,125 @@
+package io.walrus.node.storage.copy;
+
+import static io.walrus.node.storage.format.SegmentStreams.streamOf;
+
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackedSegment;
+import io.walrus.node.storage.packed.StoredLog;
+import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
+import java.util.function.ToLongFunction;
+
+/**
+ * Measures the segments on this node, each one again only when it has got more entries. On storage
+ * workers.
+ */
+public final class SegmentSizes {
+
+    private final Wal wal;
+    private final StoredLog log;
+    private final ReplicaStore replicas;
+    private final Map<StoredSegment, SegmentSize> measured = new ConcurrentHashMap<>();
+
+    public SegmentSizes(Wal wal, StoredLog log, ReplicaStore replicas) {
+        this.log = log;
+        this.wal = wal;
+        this.replicas = replicas;
+    }
+
+    /**
+     * Measures those of the segments that have a whole copy here.
+     *
+     * @param readable how many entries of a segment can be read
+     * @param isLedHere whether this node leads a segment under an epoch
+     */
+    public Map<Integer, SegmentSize> of(
+            TopicMetadata topic,
+            List<SegmentMetadata> segments,
+            ToLongFunction<StoredSegment> readable,
+            BiPredicate<StoredSegment, Long> isLedHere) {
+        var held = new HashMap<Integer, SegmentSize>();
+        for (SegmentMetadata known : segments) {
+            StoredSegment segment = StoredSegment.of(topic, known.number());
+            long count = known.count().orElseGet(() -> readable.applyAsLong(segment));
+            // An empty segment may have no stream.
+            if (count == 0 && (known.isSealedEmpty() || isLedHere.test(segment, known.epoch()))) {
+                held.put(known.number(), SegmentSize.EMPTY);
+            } else if (segment.generation() > 0 && isWhole(segment, count)) {
+                // Its entries do not show the times of those that compaction has removed.
+                known.size().ifPresent(size -> held.put(known.number(), size));
+            } else {
+                of(segment, count).ifPresent(size -> held.put(known.number(), size));
+            }
+        }
+        return held;
+    }
+
+    /** Measures the first entries of a segment; empty if they are missing or unreadable here. */
+    public Optional<SegmentSize> of(StoredSegment segment, long readable) {
+        SegmentSize known = measured.get(segment);
+        if (known != null && known.entries() == readable) {
+            return Optional.of(known);
+        }
+        try {
+            return measure(segment, readable);
+        } catch (WalException gone) {
+            if (gone.kind() == WalException.Kind.NO_TOPIC
+                    || gone.kind() == WalException.Kind.DAMAGED) {
+                return Optional.empty();
+            }
+            throw gone;
+        }
+    }
+
+    private Optional<SegmentSize> measure(StoredSegment segment, long readable) {
+        if (!isWhole(segment, readable)) {
+            return Optional.empty();
+        }
+        var size =
+                readable == 0
+                        ? SegmentSize.EMPTY
+                        : log.inEitherForm(
+                                segment,
+                                () -> measureOriginal(streamOf(segment), readable),
+                                PackedSegment::size);
+        measured.put(segment, size);
+        return Optional.of(size);
+    }
+
+    private boolean isWhole(StoredSegment segment, long count) {
+        return replicas.isHeld(segment)
+                && replicas.count(segment) >= count
+                && !replicas.isDamaged(segment);
+    }
+
+    private SegmentSize measureOriginal(String stream, long readable) {
+        return new SegmentSize(
+                readable,
+                wal.usedBytes(stream),
+                appendedAt(stream, 0),
+                appendedAt(stream, readable - 1));
+    }
+
+    private long appendedAt(String stream, long offset) {
+        return wal.readAt(stream, offset, 1).get(0).timestampMillis();
+    }
+
+    public void forget(StoredSegment segment) {
+        measured.remove(segment);
+    }
+
+    public void forget(Set<StoredTopic> topics) {
+        measured.keySet().removeIf(segment -> topics.contains(segment.topic()));
+    }
+}

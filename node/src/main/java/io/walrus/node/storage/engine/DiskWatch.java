@@ -1,0 +1,217 @@
+package io.walrus.node.storage.engine;
+
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Ticker;
+import io.walrus.wal.WalException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out whether this node can write. It probes the log twice a second while the node writes or
+ * has a {@link WriteFault}, and otherwise only on request.
+ *
+ * <p>The disk hangs if a probe stays unanswered for {@link #HANG_TICKS} ticks in which the log
+ * completes no sync or deletion either. A slow disk still completes some. Ticks are counted instead
+ * of time, because a paused or starved process misses its ticks too.
+ *
+ * <p>Any thread may call, and nothing blocks. The lock guards the fields that are not volatile, and
+ * is never held during a call to the log or a listener.
+ *
+ * <ul>
+ *   <li>A write or sync fails., At once.: When you restart the node.
+ *   <li>The disk has less than 8 MiB free, or a quota is used up., Within a second of a write, and
+ *       within 10 seconds on an idle node.: When there is space. The node leads again once 16 MiB
+ *       are free.
+ *   <li>The disk hangs., After 5 seconds in which the log waits and no sync completes, and up to 10
+ *       seconds later on a node without appends.: When the disk answers.
+ * </ul>
+ *
+ * <p>Consumers keep working on a full disk, because 4 MiB are reserved for their cursors. Another
+ * 256 KiB are reserved for metadata. If that reserve runs out, the node logs a warning, gives up
+ * its lease and catches up later. To start, a node needs room for a few small files.
+ */
+public final class DiskWatch {
+
+    static final long TICK_MILLIS = 500;
+    static final int HANG_TICKS = 10;
+
+    /** The log refuses appends with about this much left, because it keeps a reserve. */
+    static final long FULL_BELOW_BYTES = 8 << 20;
+
+    private final LongFunction<CompletionStage<Long>> log;
+    private final Ticker ticker;
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean hasWritten = new AtomicBoolean();
+    private volatile boolean wasRefused;
+    private volatile boolean hasProgressed;
+    private volatile boolean hasFailed;
+    private volatile Optional<WriteFault> fault = Optional.empty();
+    private volatile long freeBytes = Long.MAX_VALUE;
+
+    /** What the last answered probe found. */
+    private Optional<WriteFault> found = Optional.empty();
+
+    private @Nullable CompletableFuture<Void> probe;
+    private int silentTicks;
+
+    /** Whether the last probe failed. */
+    private boolean isConfirming;
+
+    /**
+     * @param log runs {@link io.walrus.wal.Wal#probe}
+     */
+    public DiskWatch(Scheduler scheduler, LongFunction<CompletionStage<Long>> log) {
+        this.log = log;
+        this.ticker = Ticker.started(scheduler, TICK_MILLIS, this::tick);
+    }
+
+    public Optional<WriteFault> fault() {
+        return fault;
+    }
+
+    /** Whether the last probe found enough free space that a few writes do not fill it again. */
+    public boolean hasRoomToSpare() {
+        return hasRoomFor(0);
+    }
+
+    /** Whether that would still be true after writing this many bytes. */
+    public boolean hasRoomFor(long bytes) {
+        return freeBytes - bytes >= 2 * FULL_BELOW_BYTES;
+    }
+
+    /** Whether any probe has measured the free space. */
+    public boolean hasProbed() {
+        return freeBytes != Long.MAX_VALUE;
+    }
+
+    /** Adds a listener that runs after the fault has changed, on any thread. It must not block. */
+    public void onChange(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    /** Probes now, or joins the probe in flight. It does not complete while the disk hangs. */
+    public CompletionStage<Void> check() {
+        var mine = new CompletableFuture<Void>();
+        synchronized (this) {
+            if (probe != null) {
+                return probe;
+            }
+            probe = mine;
+        }
+        ticker.request();
+        var unused =
+                CompletableFuture.completedStage(bytesToWrite())
+                        .thenCompose(log::apply)
+                        .whenComplete(
+                                (free, failure) -> {
+                                    answered(free, failure);
+                                    mine.complete(null);
+                                });
+        return mine;
+    }
+
+    /**
+     * A refusal can have a cause that the free space does not show. An idle node writes nothing.
+     */
+    private long bytesToWrite() {
+        boolean isActive = hasWritten.getAndSet(false);
+        boolean isSuspect = wasRefused;
+        wasRefused = false;
+        return isSuspect ? FULL_BELOW_BYTES / 2 : isActive ? 1 : 0;
+    }
+
+    private void answered(@Nullable Long free, @Nullable Throwable failure) {
+        if (free != null) {
+            freeBytes = free;
+        }
+        Optional<WriteFault> result = faultOf(failure);
+        synchronized (this) {
+            // One refused write may be a passing error, so a second probe has to confirm it.
+            boolean isConfirmed = failure == null || isConfirming;
+            isConfirming = failure != null;
+            wasRefused |= failure != null;
+            found = isConfirmed ? result : found;
+            probe = null;
+            silentTicks = 0;
+        }
+        ticker.request();
+        publish();
+    }
+
+    private Optional<WriteFault> faultOf(@Nullable Throwable failure) {
+        if (failure != null && !StorageFailures.is(WalException.Kind.FULL, failure)) {
+            return Optional.of(WriteFault.LOG_FAILED);
+        }
+        return failure != null || freeBytes < FULL_BELOW_BYTES
+                ? Optional.of(WriteFault.DISK_FULL)
+                : Optional.empty();
+    }
+
+    private boolean tick() {
+        if (hasFailed) {
+            return false;
+        }
+        boolean isWaiting;
+        synchronized (this) {
+            isWaiting = probe != null;
+            silentTicks = isWaiting && !hasProgressed ? Math.min(HANG_TICKS, silentTicks + 1) : 0;
+            hasProgressed = false;
+        }
+        publish();
+        if (!isWaiting && (hasWritten.get() || wasRefused || fault.isPresent())) {
+            var unused = check();
+        }
+        return isWaiting;
+    }
+
+    private void publish() {
+        synchronized (this) {
+            Optional<WriteFault> now =
+                    hasFailed
+                            ? Optional.of(WriteFault.LOG_FAILED)
+                            : silentTicks == HANG_TICKS
+                                    ? Optional.of(WriteFault.DISK_HANGS)
+                                    : found;
+            if (now.equals(fault)) {
+                return;
+            }
+            fault = now;
+        }
+        listeners.forEach(Runnable::run);
+    }
+
+    /** A write is about to start. This is cheap enough for every append. */
+    public void writing() {
+        if (!hasWritten.get()) {
+            hasWritten.set(true);
+            ticker.request();
+        }
+    }
+
+    /** The disk has completed a sync or a deletion. */
+    void progressed() {
+        hasProgressed = true;
+    }
+
+    /** The disk has refused a write. */
+    void refused() {
+        wasRefused = true;
+        ticker.request();
+    }
+
+    /** The log has stopped until it is reopened. */
+    void failed() {
+        hasFailed = true;
+        publish();
+    }
+
+    public void stop() {
+        ticker.stop();
+    }
+}

@@ -1,0 +1,65 @@
+package io.walrus.node.storage.engine;
+
+import io.walrus.node.storage.format.SegmentStreams;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.ToLongFunction;
+
+/** Lists, measures and deletes streams of the log. A method for topics examines all streams. */
+public final class HeldStreams {
+
+    private HeldStreams() {}
+
+    public static Set<StoredTopic> topics(Wal wal, Collection<StoredSegment> damaged) {
+        var held = new HashSet<StoredTopic>();
+        damaged.forEach(segment -> held.add(segment.topic()));
+        wal.topics().forEach(stream -> SegmentStreams.topicOf(stream).ifPresent(held::add));
+        return held;
+    }
+
+    public static Set<StoredSegment> segments(Wal wal, Collection<StoredSegment> damaged) {
+        var held = new HashSet<>(damaged);
+        wal.topics().forEach(stream -> SegmentStreams.segmentOf(stream).ifPresent(held::add));
+        return held;
+    }
+
+    /** Blocks until the deletion is durable. */
+    public static void delete(Wal wal, Set<StoredTopic> topics) {
+        delete(
+                wal,
+                wal.topics().stream()
+                        .filter(
+                                stream ->
+                                        SegmentStreams.topicOf(stream)
+                                                .filter(topics::contains)
+                                                .isPresent())
+                        .toList());
+    }
+
+    /** Blocks until the deletion is durable. A stream need not exist. */
+    public static void delete(Wal wal, List<String> streams) {
+        for (WalException failure : wal.deleteAll(streams).values()) {
+            if (failure.kind() != WalException.Kind.NO_TOPIC) {
+                throw failure;
+            }
+        }
+    }
+
+    /** Returns 0 for a stream that does not exist. */
+    public static long measure(Wal wal, String stream, ToLongFunction<String> ofStream) {
+        try {
+            return wal.exists(stream) ? ofStream.applyAsLong(stream) : 0;
+        } catch (WalException refused) {
+            if (refused.kind() == WalException.Kind.NO_TOPIC) {
+                return 0;
+            }
+            throw refused;
+        }
+    }
+}

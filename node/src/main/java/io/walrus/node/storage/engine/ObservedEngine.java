@@ -1,0 +1,59 @@
+package io.walrus.node.storage.engine;
+
+import io.walrus.node.storage.format.SegmentStreams;
+import io.walrus.node.task.OutOfMemory;
+import io.walrus.wal.WalObserver;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongConsumer;
+
+/** Forwards events of the log engine to the store's observer and disk watch, and counts bytes. */
+public final class ObservedEngine implements WalObserver {
+
+    private final StorageObserver observer;
+    private final DiskWatch disk;
+    private final LongConsumer writtenBytes;
+    private final LongAdder appendedBytes = new LongAdder();
+
+    public ObservedEngine(StorageObserver observer, DiskWatch disk, LongConsumer writtenBytes) {
+        this.disk = disk;
+        this.observer = observer;
+        this.writtenBytes = writtenBytes;
+    }
+
+    @Override
+    public void appended(String topic, int entries, long bytes) {
+        disk.writing();
+        writtenBytes.accept(bytes);
+        if (topic.startsWith(SegmentStreams.WRITTEN_PREFIX)) {
+            appendedBytes.add(bytes);
+        }
+    }
+
+    /** The bytes that segments have got so far, without those of rewrites. */
+    public long appendedBytes() {
+        return appendedBytes.sum();
+    }
+
+    @Override
+    public void synced(long nanos) {
+        disk.progressed();
+        observer.synced(nanos);
+    }
+
+    @Override
+    public void deleted(String topic) {
+        disk.progressed();
+    }
+
+    @Override
+    public void full(String topic) {
+        disk.refused();
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        OutOfMemory.check(cause);
+        disk.failed();
+        observer.failed(cause);
+    }
+}

@@ -1,0 +1,140 @@
+package io.walrus.node.storage.format;
+
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.TopicName;
+import java.util.Optional;
+
+/**
+ * The one place that maps a segment or a topic's shared cursor to the name of its stream in the log
+ * engine.
+ *
+ * <p>{@code e.<topic>.<id>.<number>} is a segment as it was written, {@code
+ * p.<topic>.<id>.<number>.<generation>} a packed segment, and {@code c.<topic>.<id>} a cursor log.
+ * The numbers follow the last dots, and the first letter tells the kind, so no two of them meet
+ * whatever a topic is called. The id keeps a topic apart from a deleted one of the same name.
+ *
+ * <p>The log engine does not allow {@code @}, so the number of a partition follows the id instead:
+ * {@code orders@3} with id 17 is written {@code orders.17-3}.
+ */
+public final class SegmentStreams {
+
+    /** The longest stream name: its kind, a topic, an id, a partition, a number, a generation. */
+    public static final int NAME_LENGTH_MAX =
+            2 + TopicName.TOPIC_LENGTH_MAX + 1 + 19 + 5 + 1 + 10 + 1 + 12;
+
+    /** Start of the names of cursor logs. */
+    public static final String CURSOR_PREFIX = "c.";
+
+    /** Start of the names of segments as they were written. */
+    public static final String WRITTEN_PREFIX = "e.";
+
+    private static final String PACKED_PREFIX = "p.";
+    private static final String MARKER_PREFIX = "r.";
+
+    /**
+     * The marker of a cursor log names a segment that never exists, so version 0.2.0 ignores it.
+     */
+    private static final int CURSOR_MARKER_SEGMENT = Integer.MAX_VALUE;
+
+    private SegmentStreams() {}
+
+    /** The stream that is appended to. A compacted segment has only its packed stream. */
+    public static String streamOf(StoredSegment segment) {
+        return segment.generation() > 0
+                ? packedStreamOf(segment)
+                : WRITTEN_PREFIX + nameAndId(segment.topic()) + "." + segment.number();
+    }
+
+    public static String packedStreamOf(StoredSegment segment) {
+        return PACKED_PREFIX
+                + nameAndId(segment.topic())
+                + "."
+                + segment.number()
+                + "."
+                + segment.generation();
+    }
+
+    public static String cursorStreamOf(StoredTopic topic) {
+        return CURSOR_PREFIX + nameAndId(topic);
+    }
+
+    /** The name of the empty stream that exists while a damaged copy is being replaced. */
+    public static String markerOf(StoredSegment segment) {
+        return MARKER_PREFIX + streamOf(segment).substring(2);
+    }
+
+    /** The name of the empty stream that exists while a damaged cursor log is being replaced. */
+    public static String cursorMarkerOf(StoredTopic topic) {
+        return markerOf(topic.segment(CURSOR_MARKER_SEGMENT));
+    }
+
+    /** The segment whose marker that stream is. */
+    public static Optional<StoredSegment> replacedBy(String stream) {
+        return markedBy(stream).filter(segment -> segment.number() != CURSOR_MARKER_SEGMENT);
+    }
+
+    private static Optional<StoredSegment> markedBy(String stream) {
+        return stream.startsWith(MARKER_PREFIX)
+                ? writtenIn(WRITTEN_PREFIX + stream.substring(2))
+                : Optional.empty();
+    }
+
+    /** The segment that a stream holds in either form. */
+    public static Optional<StoredSegment> segmentOf(String stream) {
+        return writtenIn(stream).or(() -> packedIn(stream));
+    }
+
+    public static Optional<StoredSegment> packedIn(String stream) {
+        int dot = stream.lastIndexOf('.');
+        return stream.startsWith(PACKED_PREFIX) && dot > 2
+                ? writtenIn(WRITTEN_PREFIX + stream.substring(2, dot))
+                        .map(
+                                segment ->
+                                        segment.withGeneration(
+                                                Long.parseLong(stream.substring(dot + 1))))
+                : Optional.empty();
+    }
+
+    public static Optional<StoredSegment> writtenIn(String stream) {
+        int dot = stream.lastIndexOf('.');
+        return stream.startsWith(WRITTEN_PREFIX) && dot > 2
+                ? topicIn(stream.substring(2, dot))
+                        .map(topic -> topic.segment(Integer.parseInt(stream.substring(dot + 1))))
+                : Optional.empty();
+    }
+
+    /** The topic that a stream belongs to, segment or cursor. */
+    public static Optional<StoredTopic> topicOf(String stream) {
+        return cursorOf(stream).or(() -> segmentOf(stream).map(StoredSegment::topic));
+    }
+
+    /** The topic of a cursor log, or of its marker. */
+    public static Optional<StoredTopic> cursorOf(String stream) {
+        return stream.startsWith(CURSOR_PREFIX)
+                ? topicIn(stream.substring(2))
+                : markedBy(stream)
+                        .filter(segment -> segment.number() == CURSOR_MARKER_SEGMENT)
+                        .map(StoredSegment::topic);
+    }
+
+    private static String nameAndId(StoredTopic topic) {
+        Partition partition = Partition.of(topic.name());
+        return partition.topic()
+                + "."
+                + topic.id()
+                + (partition.index() == 0 ? "" : "-" + partition.index());
+    }
+
+    private static Optional<StoredTopic> topicIn(String nameAndId) {
+        int dot = nameAndId.lastIndexOf('.');
+        if (dot < 1) {
+            return Optional.empty();
+        }
+        int dash = nameAndId.indexOf('-', dot);
+        int index = dash < 0 ? 0 : Integer.parseInt(nameAndId.substring(dash + 1));
+        long id = Long.parseLong(nameAndId, dot + 1, dash < 0 ? nameAndId.length() : dash, 10);
+        return Optional.of(
+                new StoredTopic(
+                        new Partition(nameAndId.substring(0, dot), index).storedName(), id));
+    }
+}

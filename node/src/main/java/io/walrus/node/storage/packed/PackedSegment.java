@@ -1,0 +1,304 @@
+package io.walrus.node.storage.packed;
+
+import io.walrus.metadata.SegmentSize;
+import io.walrus.node.storage.engine.StorageFailures;
+import io.walrus.node.storage.packed.PackedIndex.Row;
+import io.walrus.wal.Entry;
+import io.walrus.wal.EntryVisitor;
+import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one sealed stream in the packed form; see {@link StoredBlock}. Thread-safe. Its methods
+ * block, and belong on a storage worker, unless they say otherwise.
+ */
+public final class PackedSegment {
+
+    /** As in a read of the log engine. */
+    private static final int BATCH_ENTRIES_MAX = 2_000;
+
+    /** About as much as a Kafka consumer fetches from a partition. */
+    private static final int AHEAD_BLOCKS = 16;
+
+    /** The cache's number for the index. */
+    private static final int INDEX = -1;
+
+    private final Wal wal;
+    private final String stream;
+    private final long count;
+    private final BlockCache cache;
+    private final Runnable whenIndexDamaged;
+    private final AtomicBoolean isReadingAhead = new AtomicBoolean();
+
+    /** Kept outside the cache, because rebuilding it reads the whole segment. */
+    private volatile @Nullable PackedIndex rebuiltIndex;
+
+    PackedSegment(Wal wal, String stream, long count, BlockCache cache, Runnable whenIndexDamaged) {
+        this.wal = wal;
+        this.stream = stream;
+        this.count = count;
+        this.cache = cache;
+        this.whenIndexDamaged = whenIndexDamaged;
+    }
+
+    /** Reads an entry of a packed stream, which must exist. */
+    static StoredBlock read(Wal wal, String stream, long number) {
+        var found = new ArrayList<StoredBlock>(1);
+        wal.visit(
+                stream, number, (offset, millis, stored) -> !found.add(StoredBlock.copyOf(stored)));
+        if (found.isEmpty()) {
+            throw StoredBlock.damaged("entry %d of %s is missing".formatted(number, stream));
+        }
+        return found.get(0);
+    }
+
+    /** The range of offsets; 0 if the header is damaged. Does not block. */
+    public long count() {
+        return count;
+    }
+
+    public SegmentSize size() {
+        return index().size(count);
+    }
+
+    /** As {@code SegmentLog.visit}. Only the block in which the visitor stops is cached. */
+    long visit(long offset, EntryVisitor visitor) {
+        if (offset >= count) {
+            return offset;
+        }
+        PackedIndex index = index();
+        boolean hasVisited = false;
+        PackedBlock spare = null;
+        for (int number = index.blockOf(offset); number < index.rows().size(); number++) {
+            boolean isShared = isReadingAhead.get() || cache.find(this, number) != null;
+            PackedBlock block;
+            try {
+                block = isShared ? block(index, number) : readBlock(index, number, spare);
+            } catch (WalException unreadable) {
+                if (hasVisited) {
+                    return index.rows().get(number).firstOffset();
+                }
+                throw unreadable;
+            }
+            int from = block.indexOf(offset);
+            int stop = block.visit(from, visitor);
+            if (stop < block.count()) {
+                cache.get(this, number, () -> block);
+                return block.offset(stop) + 1;
+            }
+            hasVisited |= from < block.count();
+            if (isShared) {
+                cache.discard(this, number);
+            } else {
+                spare = block;
+            }
+        }
+        return count;
+    }
+
+    /** As {@code SegmentLog.batches}. The segment's count is final, so a batch may be divided. */
+    List<Entry> entries(long offset, int bytesMax) {
+        var entries = new ArrayList<Entry>();
+        var bytes = new long[1];
+        visit(
+                offset,
+                (at, millis, stored) -> {
+                    bytes[0] += stored.remaining();
+                    if (entries.isEmpty() || bytes[0] <= bytesMax) {
+                        ByteBuffer copy =
+                                ByteBuffer.allocate(stored.remaining()).put(stored.slice());
+                        entries.add(new Entry(at, millis, copy.flip().asReadOnlyBuffer()));
+                    }
+                    return bytes[0] < bytesMax && entries.size() < BATCH_ENTRIES_MAX;
+                });
+        return entries;
+    }
+
+    /** Whether a read of this many entries needs only one cached block. Does not block. */
+    public boolean isDecoded(long offset, long entries) {
+        if (!(cache.find(this, INDEX) instanceof PackedIndex index)) {
+            return false;
+        }
+        int number = index.blockOf(offset);
+        return cache.find(this, number) instanceof PackedBlock block
+                && (block.count() - block.indexOf(offset) >= entries
+                        || number == index.rows().size() - 1);
+    }
+
+    /**
+     * Has a worker decompress the blocks after a read of {@code [from, next)}, while the reader is
+     * busy with its entries. A read within one block may be a lookup, and gets none. Does not
+     * block.
+     */
+    public void readAhead(long from, long next, Executor workers) {
+        if (!(cache.find(this, INDEX) instanceof PackedIndex index)) {
+            return;
+        }
+        int current = index.blockOf(next);
+        int blocks = Math.min(AHEAD_BLOCKS, current - index.blockOf(from));
+        if (blocks > 0
+                && cache.find(this, current) instanceof PackedBlock sample
+                && cache.hasRoomFor(blocks * sample.memoryBytes())
+                && isReadingAhead.compareAndSet(false, true)) {
+            int end = Math.min(index.rows().size(), current + 1 + blocks);
+            workers.execute(() -> decode(index, current + 1, end));
+        }
+    }
+
+    private void decode(PackedIndex index, int from, int end) {
+        try {
+            for (int number = from; number < end; number++) {
+                block(index, number);
+            }
+        } catch (WalException unreadable) {
+            // The read that asks for these entries reports it.
+        } finally {
+            isReadingAhead.set(false);
+        }
+    }
+
+    /** As {@code SegmentReads.offsetAtTime}. Append times fall only after a clock was ahead. */
+    public long offsetAtTime(long epochMillis) {
+        PackedIndex index = index();
+        List<Row> rows = index.rows();
+        int number = rows.size() - 1;
+        while (number >= 0 && rows.get(number).appendedMillisMin() >= epochMillis) {
+            number--;
+        }
+        if (number < 0) {
+            return rows.isEmpty() ? count : 0;
+        }
+        PackedBlock block = block(index, number);
+        int first = block.count();
+        while (block.appendedMillis(first - 1) >= epochMillis) {
+            first--;
+        }
+        if (first < block.count()) {
+            return block.offset(first);
+        }
+        return endOf(index, number);
+    }
+
+    /** The first entry from an offset on whose timestamp is at least this, or else the count. */
+    public long offsetAtTimestamp(long from, long timestampMillis) {
+        PackedIndex index = index();
+        for (int number = index.blockOf(from); number < index.rows().size(); number++) {
+            if (index.rows().get(number).timestampMillisMax() >= timestampMillis) {
+                PackedBlock block = block(index, number);
+                for (int i = block.indexOf(from); i < block.count(); i++) {
+                    if (block.timestampMillis(i) >= timestampMillis) {
+                        return block.offset(i);
+                    }
+                }
+            }
+        }
+        return count;
+    }
+
+    /** The latest timestamp of the entries from an offset on, or -1 if there are none. */
+    public long maxTimestamp(long from) {
+        PackedIndex index = index();
+        long latest = -1;
+        for (int number = index.blockOf(from); number < index.rows().size(); number++) {
+            Row row = index.rows().get(number);
+            if (row.firstOffset() >= from && row.timestampMillisMax() < Long.MAX_VALUE) {
+                latest = Math.max(latest, row.timestampMillisMax());
+            } else {
+                PackedBlock block = block(index, number);
+                for (int i = block.indexOf(from); i < block.count(); i++) {
+                    latest = Math.max(latest, block.timestampMillis(i));
+                }
+            }
+        }
+        return latest;
+    }
+
+    private PackedBlock block(PackedIndex index, int number) {
+        return (PackedBlock) cache.get(this, number, () -> readBlock(index, number, null));
+    }
+
+    private PackedBlock readBlock(PackedIndex index, int number, @Nullable PackedBlock spare) {
+        try {
+            PackedBlock block = PackedBlock.decode(read(wal, stream, number + 1L), spare);
+            requireFirst(index.rows().get(number), block.offset(0));
+            return block;
+        } catch (WalException refused) {
+            throw StorageFailures.isDamage(refused) ? inOffsets(refused, index, number) : refused;
+        }
+    }
+
+    /** The log engine numbers blocks, but a reader needs an offset to skip the damage. */
+    private WalException inOffsets(WalException damage, PackedIndex index, int number) {
+        return new WalException(
+                WalException.Kind.DAMAGED,
+                "the compressed entries from offset %d to %d are damaged"
+                        .formatted(
+                                index.rows().get(number).firstOffset(), endOf(index, number) - 1),
+                damage.file(),
+                damage.position(),
+                damage);
+    }
+
+    /** The offset at which the next block starts. */
+    private long endOf(PackedIndex index, int number) {
+        List<Row> rows = index.rows();
+        return number + 1 < rows.size() ? rows.get(number + 1).firstOffset() : count;
+    }
+
+    static void requireFirst(Row row, long firstOffset) {
+        if (firstOffset != row.firstOffset()) {
+            throw StoredBlock.damaged(
+                    "expected it to start at offset %d, found %d"
+                            .formatted(row.firstOffset(), firstOffset));
+        }
+    }
+
+    private PackedIndex index() {
+        return (PackedIndex) cache.get(this, INDEX, this::readIndex);
+    }
+
+    /** A damaged index is rebuilt from the blocks, because this may be the only replica. */
+    private PackedIndex readIndex() {
+        PackedIndex known = rebuiltIndex;
+        if (known != null) {
+            return known;
+        }
+        long last = wal.endOffset(stream) - 1;
+        try {
+            return PackedIndex.decode(read(wal, stream, Math.max(0, last)));
+        } catch (WalException refused) {
+            if (!StorageFailures.isDamage(refused) || last < 2) {
+                throw refused;
+            }
+            whenIndexDamaged.run();
+            PackedIndex rebuilt = rebuildIndex(last - 1);
+            rebuiltIndex = rebuilt;
+            return rebuilt;
+        }
+    }
+
+    /** A file that has lost its end takes blocks with it, and the others must stay readable. */
+    private PackedIndex rebuildIndex(long blockCount) {
+        var index = new PackedIndex();
+        long nextOffset = 0;
+        for (long number = 0; number < blockCount; number++) {
+            try {
+                PackedBlock block = PackedBlock.decode(read(wal, stream, number + 1));
+                index.add(block);
+                nextOffset = block.offset(block.count() - 1) + 1;
+            } catch (WalException refused) {
+                if (!StorageFailures.isDamage(refused)) {
+                    throw refused;
+                }
+                index.addUnreadable(nextOffset);
+            }
+        }
+        return index;
+    }
+}

@@ -1,0 +1,404 @@
+package io.walrus.node.storage.packed;
+
+import static io.walrus.node.storage.format.SegmentStreams.packedStreamOf;
+import static io.walrus.node.storage.format.SegmentStreams.streamOf;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.node.storage.engine.DamageRecord;
+import io.walrus.node.storage.engine.HeldStreams;
+import io.walrus.node.storage.engine.SegmentStateException;
+import io.walrus.node.storage.engine.StorageFailures;
+import io.walrus.node.storage.format.SegmentStreams;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.TimeSlice;
+import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The segments that this node stores in the packed form: compressed, indexed, and possibly with
+ * holes. Readers get their entries from {@code SegmentReads}, whatever the form.
+ *
+ * <p>The seal of its stream makes a packed segment valid. A restart deletes an unsealed stream, and
+ * the original of a sealed one. Any thread may call; only {@link #writer} blocks.
+ */
+public final class PackedSegments {
+
+    private final Wal wal;
+    private final Executor workers;
+    private final DamageRecord damage;
+    private final Consumer<StoredSegment> whenDamaged;
+    private final BlockCodec codec;
+    private final int blockBytes;
+    private final BlockCache cache;
+    private final Scheduler scheduler;
+    private final Map<StoredSegment, PackedSegment> sealed = new ConcurrentHashMap<>();
+    private final Map<StoredSegment, PackedWriter> writers = new ConcurrentHashMap<>();
+
+    /** The segments that a {@code PackJob} has given up. */
+    private final Set<StoredSegment> leftAlone = ConcurrentHashMap.newKeySet();
+
+    /** Blocks while it reads the header of each packed stream, and cleans up after a crash. */
+    public PackedSegments(
+            Wal wal,
+            Executor workers,
+            Scheduler scheduler,
+            DamageRecord damage,
+            Consumer<StoredSegment> whenDamaged,
+            PackOptions options) {
+        this.wal = wal;
+        this.workers = workers;
+        this.damage = damage;
+        this.whenDamaged = whenDamaged;
+        this.codec = options.codec();
+        this.blockBytes = options.blockBytes();
+        this.cache = new BlockCache(scheduler);
+        this.scheduler = scheduler;
+        var leftovers = new ArrayList<String>();
+        for (String stream : wal.topics()) {
+            SegmentStreams.packedIn(stream).ifPresent(segment -> recover(segment, leftovers));
+        }
+        try {
+            HeldStreams.delete(wal, leftovers);
+        } catch (WalException refused) {
+            // No reader sees them, and the next attempt to pack or copy their segment deletes them.
+            if (!refused.mayRetry()) {
+                throw refused;
+            }
+        }
+    }
+
+    private void recover(StoredSegment segment, List<String> leftovers) {
+        String stream = packedStreamOf(segment);
+        if (!wal.isSealed(stream)) {
+            leftovers.add(stream);
+            return;
+        }
+        long count = countInHeader(segment);
+        boolean isDamaged =
+                count < 0
+                        || wal.recovery().damages().stream()
+                                .anyMatch(found -> found.topic().equals(stream));
+        if (hasOriginal(segment)) {
+            // A late request may have left a stream that only has the name of the original.
+            boolean isOriginalBetter = isDamaged && wal.isSealed(streamOf(segment));
+            leftovers.add(isOriginalBetter ? stream : streamOf(segment));
+            if (isOriginalBetter) {
+                return;
+            }
+            damage.replaced(segment);
+        }
+        if (isDamaged) {
+            damage.add(segment, 0);
+        }
+        open(segment, Math.max(0, count));
+    }
+
+    /** Returns -1 if the header is damaged. */
+    private long countInHeader(StoredSegment segment) {
+        try {
+            StoredBlock header = PackedSegment.read(wal, packedStreamOf(segment), 0);
+            long count = header.countInHeader();
+            if (header.codec() == BlockCodec.ZSTD && !hasZstd()) {
+                throw BlockCodec.zstdMissing(segment);
+            }
+            return count;
+        } catch (WalException refused) {
+            if (StorageFailures.isDamage(refused)) {
+                return -1;
+            }
+            throw refused;
+        }
+    }
+
+    private void open(StoredSegment segment, long count) {
+        sealed.put(
+                segment,
+                new PackedSegment(
+                        wal, packedStreamOf(segment), count, cache, () -> foundDamage(segment)));
+    }
+
+    private void foundDamage(StoredSegment segment) {
+        damage.add(segment, 0);
+        whenDamaged.accept(segment);
+    }
+
+    /** Sets the budget of the blocks that readers have decompressed. */
+    public void chargeTo(MemoryBudget budget) {
+        cache.chargeTo(budget);
+    }
+
+    /** Whether this node can read zstd blocks. */
+    public boolean hasZstd() {
+        return codec == BlockCodec.ZSTD;
+    }
+
+    /** Whether the segment is here in the packed form, complete and sealed. */
+    public boolean isPacked(StoredSegment segment) {
+        return sealed.containsKey(segment);
+    }
+
+    /** The disk space that the segment uses here, in either form; 0 if it is not here. */
+    public long storedBytes(StoredSegment segment) {
+        long original = segment.generation() > 0 ? 0 : usedBytes(streamOf(segment));
+        return isPacked(segment) || segment.generation() > 0
+                ? usedBytes(packedStreamOf(segment))
+                : original;
+    }
+
+    private long usedBytes(String stream) {
+        return HeldStreams.measure(wal, stream, wal::usedBytes);
+    }
+
+    /**
+     * Starts to write a segment, and discards an unfinished earlier attempt. It may block.
+     *
+     * @param count the segment's range of offsets
+     * @throws SegmentStateException if the segment is already packed here
+     */
+    public PackedWriter writer(StoredSegment segment, long count) {
+        var writer =
+                new PackedWriter(
+                        this, wal, segment, count, codec, blockBytes, new TimeSlice(scheduler));
+        PackedWriter earlier = writers.put(segment, writer);
+        try {
+            if (earlier != null) {
+                earlier.close();
+            }
+            if (isPacked(segment)) {
+                throw new SegmentStateException(segment + " is already complete on this node");
+            }
+            deleteUnfinished(segment);
+            return writer;
+        } catch (RuntimeException refused) {
+            writer.close();
+            throw refused;
+        }
+    }
+
+    /** The number of blocks here, including the header and the index; 0 if there are none. */
+    public long blockCount(StoredSegment segment) {
+        return HeldStreams.measure(wal, packedStreamOf(segment), wal::endOffset);
+    }
+
+    /**
+     * Reads blocks for a copy: none at the end, and otherwise at least one. The result ends before
+     * a damaged block, and a read that starts at one fails and records the damage.
+     *
+     * @param acceptsZstd whether the receiver {@link #hasZstd}; if not, the blocks are recoded
+     */
+    public CompletionStage<List<Buffer>> blocks(
+            StoredSegment segment, long fromBlock, int bytesMax, boolean acceptsZstd) {
+        return CompletableFuture.supplyAsync(
+                () -> readBlocks(segment, fromBlock, bytesMax, acceptsZstd), workers);
+    }
+
+    private List<Buffer> readBlocks(
+            StoredSegment segment, long fromBlock, int bytesMax, boolean acceptsZstd) {
+        if (!isPacked(segment)) {
+            throw new SegmentStateException(segment + " is not complete on this node");
+        }
+        var blocks = new ArrayList<Buffer>();
+        long end = wal.endOffset(packedStreamOf(segment));
+        long bytes = 0;
+        try {
+            for (long number = fromBlock; number < end; number++) {
+                StoredBlock block = PackedSegment.read(wal, packedStreamOf(segment), number);
+                if (number == end - 1) {
+                    block.require(StoredBlock.INDEX);
+                }
+                byte[] sent = (acceptsZstd ? block : block.in(BlockCodec.DEFLATE)).bytes();
+                bytes += sent.length;
+                if (bytes > bytesMax && !blocks.isEmpty()) {
+                    break;
+                }
+                blocks.add(Buffer.buffer(sent));
+            }
+        } catch (WalException refused) {
+            if (StorageFailures.isDamage(refused)) {
+                foundDamage(segment);
+            }
+            if (blocks.isEmpty()) {
+                throw refused;
+            }
+        }
+        return blocks;
+    }
+
+    /**
+     * Checks and stores the blocks that another node has read with {@link #blocks}. Only one copy
+     * of a segment may run at a time.
+     *
+     * @param fromBlock must be the {@link #blockCount}
+     * @return the new block count
+     */
+    public CompletionStage<Long> appendBlocks(
+            StoredSegment segment, long fromBlock, List<Buffer> blocks) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    // All blocks of a stream have one codec, so a start checks only the header.
+                    List<ByteBuffer> checked =
+                            blocks.stream()
+                                    .map(block -> checked(block).in(codec).bytes())
+                                    .map(ByteBuffer::wrap)
+                                    .toList();
+                    if (blockCount(segment) != fromBlock) {
+                        throw new SegmentStateException(
+                                "expected block %d of %s, got block %d"
+                                        .formatted(blockCount(segment), segment, fromBlock));
+                    }
+                    for (int i = 0; i < checked.size() - 1; i++) {
+                        var unused = wal.appendAsync(packedStreamOf(segment), checked.get(i));
+                    }
+                    if (!checked.isEmpty()) {
+                        wal.append(packedStreamOf(segment), checked.get(checked.size() - 1));
+                    }
+                    return blockCount(segment);
+                },
+                workers);
+    }
+
+    private static StoredBlock checked(Buffer bytes) {
+        var block = new StoredBlock(bytes.getBytes());
+        switch (block.kind()) {
+            case StoredBlock.HEADER -> block.countInHeader();
+            case StoredBlock.INDEX -> PackedIndex.decode(block);
+            default -> PackedBlock.decode(block);
+        }
+        return block;
+    }
+
+    /**
+     * Verifies a copy and seals it, after which it is durable and can be read. A copy that is
+     * incomplete or damaged is deleted, so that the next attempt starts again. Idempotent.
+     */
+    public CompletionStage<Void> finishCopy(StoredSegment segment) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        if (!isPacked(segment)) {
+                            seal(segment);
+                        }
+                    } catch (WalException refused) {
+                        if (StorageFailures.isDamage(refused)) {
+                            deleteUnfinished(segment);
+                        }
+                        throw refused;
+                    }
+                },
+                workers);
+    }
+
+    /** Verifies and seals the stream, switches the readers to it, and deletes the original. */
+    void seal(StoredSegment segment) {
+        String stream = packedStreamOf(segment);
+        long count = verify(stream);
+        wal.seal(stream);
+        open(segment, count);
+        if (!wal.exists(stream)) {
+            sealed.remove(segment);
+            throw new SegmentStateException(segment + " was deleted while it was being sealed");
+        }
+        if (segment.generation() > 0) {
+            damage.replaced(segment);
+        }
+        deleteOriginal(segment);
+    }
+
+    /** Each block was decoded before it was written, so this reads them without their entries. */
+    private long verify(String stream) {
+        long count = PackedSegment.read(wal, stream, 0).countInHeader();
+        long last = wal.endOffset(stream) - 1;
+        List<PackedIndex.Row> rows =
+                PackedIndex.decode(PackedSegment.read(wal, stream, last)).rows();
+        if (rows.size() != last - 1) {
+            throw StoredBlock.damaged(
+                    "the index lists %d blocks, found %d".formatted(rows.size(), last - 1));
+        }
+        for (int i = 0; i < rows.size(); i++) {
+            StoredBlock block = PackedSegment.read(wal, stream, i + 1L);
+            PackedSegment.requireFirst(rows.get(i), PackedBlock.firstOffsetIn(block));
+        }
+        return count;
+    }
+
+    /** Null unless the segment {@link #isPacked}. */
+    public @Nullable PackedSegment find(StoredSegment segment) {
+        return sealed.get(segment);
+    }
+
+    /** Whether the segment has a stream in the form in which it was written. */
+    public boolean hasOriginal(StoredSegment segment) {
+        return segment.generation() == 0 && wal.exists(streamOf(segment));
+    }
+
+    public void leaveAlone(StoredSegment segment) {
+        leftAlone.add(segment);
+    }
+
+    public boolean isLeftAlone(StoredSegment segment) {
+        return leftAlone.contains(segment);
+    }
+
+    public void deleteOriginal(StoredSegment segment) {
+        if (hasOriginal(segment)) {
+            HeldStreams.delete(wal, List.of(streamOf(segment)));
+        }
+    }
+
+    void deleteUnfinished(StoredSegment segment) {
+        if (!isPacked(segment)) {
+            HeldStreams.delete(wal, List.of(packedStreamOf(segment)));
+        }
+    }
+
+    /** Deletes both forms. The original goes first, so that no new writer can finish from it. */
+    public void delete(StoredSegment segment) {
+        deleteOriginal(segment);
+        PackedWriter writer = writers.get(segment);
+        if (writer != null) {
+            writer.close();
+        }
+        HeldStreams.delete(wal, List.of(packedStreamOf(segment)));
+        sealed.remove(segment);
+        leftAlone.remove(segment);
+    }
+
+    /** Deletes all streams of these topics. */
+    public void delete(Set<StoredTopic> topics) {
+        closeWriters(topics);
+        HeldStreams.delete(wal, topics);
+        sealed.keySet().removeIf(segment -> topics.contains(segment.topic()));
+        leftAlone.removeIf(segment -> topics.contains(segment.topic()));
+    }
+
+    private void closeWriters(Set<StoredTopic> topics) {
+        writers.forEach(
+                (segment, writer) -> {
+                    if (topics.contains(segment.topic())) {
+                        writer.close();
+                    }
+                });
+    }
+
+    void closed(StoredSegment segment, PackedWriter writer) {
+        writers.remove(segment, writer);
+    }
+
+    public void close() {
+        cache.clear();
+    }
+}

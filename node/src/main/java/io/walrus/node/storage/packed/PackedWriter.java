@@ -1,0 +1,164 @@
+package io.walrus.node.storage.packed;
+
+import io.walrus.metadata.SegmentSize;
+import io.walrus.node.storage.engine.SegmentStateException;
+import io.walrus.node.storage.format.SegmentStreams;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.TimeSlice;
+import io.walrus.wal.Wal;
+import java.nio.ByteBuffer;
+
+/**
+ * Writes a segment in the packed form. Nothing can be read before {@link #finish}, and a restart
+ * deletes what was not finished. The same entries always give the same blocks.
+ *
+ * <p>The methods block, and belong on a storage worker. After any failure, call {@link #abort}. A
+ * deletion of the segment or its topic aborts the writer too. The lock keeps such a deletion apart
+ * from a write, which would create the stream again.
+ */
+public final class PackedWriter {
+
+    /** The writer waits for the log after this many bytes, which bounds what is in flight. */
+    private static final int UNCONFIRMED_BYTES_MAX = 1 << 20;
+
+    private final PackedSegments store;
+    private final Wal wal;
+    private final StoredSegment segment;
+    private final String stream;
+    private final long count;
+    private final BlockCodec codec;
+    private final int blockBytes;
+    private final TimeSlice slice;
+    private final PackedIndex index = new PackedIndex();
+
+    private PackedBlock block;
+    private long nextOffset;
+    private long storedBytes;
+    private long unconfirmedBytes;
+    private boolean isClosed;
+
+    PackedWriter(
+            PackedSegments store,
+            Wal wal,
+            StoredSegment segment,
+            long count,
+            BlockCodec codec,
+            int blockBytes,
+            TimeSlice slice) {
+        this.slice = slice;
+        this.store = store;
+        this.wal = wal;
+        this.segment = segment;
+        this.stream = SegmentStreams.packedStreamOf(segment);
+        this.count = count;
+        this.codec = codec;
+        this.blockBytes = blockBytes;
+        this.block = new PackedBlock(0, blockBytes);
+    }
+
+    /**
+     * Adds an entry. Offsets must ascend, and those that are left out become holes.
+     *
+     * @param stored the entry with its {@code EntryHeader}; it is copied, and not changed
+     */
+    public void add(long offset, long appendedMillis, ByteBuffer stored) {
+        if (offset < nextOffset || offset >= count) {
+            throw new IllegalArgumentException(
+                    "expected an offset in [%d, %d) for %s, got %d"
+                            .formatted(nextOffset, count, segment, offset));
+        }
+        if (block.memoryBytes() + stored.remaining() > blockBytes) {
+            writeBlock();
+        }
+        block.add(offset, appendedMillis, stored);
+        nextOffset = offset + 1;
+    }
+
+    /**
+     * Verifies the stream and seals it. The segment is then durable and can be read.
+     *
+     * @return its size: the range of offsets, the uncompressed bytes of the entries, and the append
+     *     times of the first and the last one, which are 0 if there are no entries
+     */
+    public synchronized SegmentSize finish() {
+        writeBlock();
+        if (segment.generation() == 0 && wal.exists(SegmentStreams.streamOf(segment))) {
+            index.setLogicalBytes(wal.usedBytes(SegmentStreams.streamOf(segment)));
+        }
+        unconfirmedBytes = UNCONFIRMED_BYTES_MAX;
+        write(index.encode(codec));
+        store.seal(segment);
+        close();
+        return index.size(count);
+    }
+
+    /** Deletes what was written, unless the writer has finished. Idempotent. */
+    public synchronized void abort() {
+        if (!isClosed) {
+            try {
+                store.deleteUnfinished(segment);
+            } finally {
+                close();
+            }
+        }
+    }
+
+    /** Refuses further writes, and leaves the stream to the caller. */
+    synchronized void close() {
+        isClosed = true;
+        store.closed(segment, this);
+    }
+
+    /** The number of blocks of entries that are written. */
+    public int blockCount() {
+        return index.rows().size();
+    }
+
+    /** The bytes of those blocks. */
+    public long storedBytes() {
+        return storedBytes;
+    }
+
+    /** Ends the current block, if it has entries. */
+    public void writeBlock() {
+        if (block.count() == 0) {
+            return;
+        }
+        slice.yieldIfOver();
+        StoredBlock stored = block.encode(codec);
+        slice.yieldIfOver();
+        // The original is deleted later, so a fault of the codec or the memory must show now.
+        if (!PackedBlock.decode(stored).hasSameEntries(block)) {
+            throw new IllegalStateException(
+                    "a block of %s differs from its entries after compression".formatted(segment));
+        }
+        slice.yieldIfOver();
+        write(stored);
+        index.add(block);
+        if (block.entryBytes() > blockBytes) {
+            block = new PackedBlock(0, blockBytes);
+        } else {
+            block.clear();
+        }
+    }
+
+    private synchronized void write(StoredBlock stored) {
+        if (isClosed) {
+            throw new SegmentStateException(segment + " was deleted while it was being written");
+        }
+        if (storedBytes == 0) {
+            var unused =
+                    wal.appendAsync(
+                            stream, ByteBuffer.wrap(StoredBlock.header(codec, count).bytes()));
+        }
+        storedBytes += stored.bytes().length;
+        unconfirmedBytes += stored.bytes().length;
+        if (unconfirmedBytes < UNCONFIRMED_BYTES_MAX) {
+            // If this fails later, so does the whole log, and with it the seal.
+            var unused = wal.appendAsync(stream, ByteBuffer.wrap(stored.bytes()));
+        } else {
+            wal.append(stream, stored.bytes());
+            unconfirmedBytes = 0;
+        }
+    }
+}

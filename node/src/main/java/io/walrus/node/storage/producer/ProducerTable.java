@@ -1,0 +1,402 @@
+package io.walrus.node.storage.producer;
+
+import io.walrus.node.storage.format.ProducerEpoch;
+import io.walrus.node.storage.format.ProducerSequence;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+
+/**
+ * Which numbered entries one segment has, or is about to have, and where.
+ *
+ * <p>A producer's entries come into a segment without a gap: after one that was refused, those
+ * behind it are refused too, until it is sent again. Of each producer the last {@value
+ * #SEQUENCES_MAX} are known, and at least the last five batches. A {@link ProducerHistory} adds
+ * what the topic's earlier segments have.
+ *
+ * <p>Once a {@link ProducerEpoch} has entries, the earlier epochs of its producer are fenced. That
+ * follows from the entries alone, so it needs no state of its own.
+ *
+ * <p>Any thread; the lock is held for a look-up.
+ */
+public final class ProducerTable {
+
+    /** A segment takes no more producers than this. */
+    static final int PRODUCERS_MAX = 10_000;
+
+    /** More than a client has in flight on one connection. */
+    static final int SEQUENCES_MAX = 8_192;
+
+    private static final long NOT_YET = -1;
+    private static final long NO_EPOCH = -1;
+
+    /** Kafka's sequence numbers wrap from 2^31 - 1 to 0. */
+    private static final long WRAP = 1L << 31;
+
+    /** What the table says of entries that come. */
+    public enum Look {
+        /** They are the next ones. */
+        NEXT,
+        /** The first one is here, or under way. */
+        KNOWN,
+        /** The first one is in an earlier segment. */
+        EARLIER,
+        /** One before them is missing. */
+        GAP,
+        /** A later one was taken, this one was not. */
+        OVERTAKEN,
+        /** Too old to tell. */
+        FORGOTTEN,
+        /** A later epoch of their producer has entries. */
+        FENCED
+    }
+
+    /** Entries in a row, by number and by offset. */
+    public static final class Run {
+        private final long sequence;
+        private int count;
+        private long offset = NOT_YET;
+
+        private Run(long sequence, int count) {
+            this.sequence = sequence;
+            this.count = count;
+        }
+
+        private long end() {
+            return sequence + count;
+        }
+
+        private boolean isFollowedBy(Run next) {
+            return offset != NOT_YET
+                    && next.offset == offset + count
+                    && next.sequence == end()
+                    && (long) count + next.count <= SEQUENCES_MAX / 2;
+        }
+    }
+
+    /** One producer's entries, in the order of their numbers. */
+    private static final class Line {
+        private final Deque<Run> runs = new ArrayDeque<>();
+        private long next;
+        private long forgottenEnd;
+        private long undoneStart = Long.MAX_VALUE;
+
+        Run holding(long sequence) {
+            for (Iterator<Run> last = runs.descendingIterator(); last.hasNext(); ) {
+                Run run = last.next();
+                if (run.sequence <= sequence) {
+                    return sequence < run.end() ? run : null;
+                }
+            }
+            return null;
+        }
+    }
+
+    private final NavigableMap<Long, Line> lines = new TreeMap<>();
+
+    private final SegmentTransactions transactions = new SegmentTransactions();
+
+    public synchronized boolean isFull() {
+        return lines.size() >= PRODUCERS_MAX || transactions.isFull();
+    }
+
+    public SegmentTransactions transactions() {
+        return transactions;
+    }
+
+    /**
+     * Notes stored records of a transaction. Each transaction may have an epoch of its own, so the
+     * earlier epochs, which are fenced, are forgotten.
+     */
+    public synchronized void storedIn(long transaction, long producer, long offset, int count) {
+        lines.subMap(ProducerEpoch.firstOf(producer), producer).clear();
+        transactions.addRecords(transaction, producer, offset, count);
+    }
+
+    /** Whether an append is to be written: it has no numbers, or is its producer's next one. */
+    public boolean isNext(QueuedAppend append) {
+        return append.request.first().isNone()
+                || (look(append) == Look.NEXT
+                        && (!append.request.isJoinedRecords() || restFollowsFirst(append)));
+    }
+
+    /**
+     * Whether each joined record is next once the one before it is written. An earlier segment may
+     * have later numbers, and numbers from 2^31 on do not wrap like those below.
+     */
+    private boolean restFollowsFirst(QueuedAppend append) {
+        ProducerSequence sent = append.request.first();
+        ProducerHistory.Producer past = append.earlier.of(sent.producer());
+        return (past == null || past.next() <= firstOf(append).sequence())
+                && (sent.sequence() >= WRAP || sent.sequence() + append.request.count() <= WRAP);
+    }
+
+    public synchronized Look look(QueuedAppend append) {
+        return look(firstOf(append), append.earlier, append.request.isRecords());
+    }
+
+    /**
+     * The number of an append's first entry as the log stores it. Stored numbers never wrap, so a
+     * record's number below 2^31 stands for the nearest one with the same low 31 bits.
+     */
+    public ProducerSequence firstOf(QueuedAppend append) {
+        ProducerSequence first = append.request.first();
+        if (first.isNone() || !append.request.isRecords() || first.sequence() >= WRAP) {
+            return first;
+        }
+        long wraps =
+                (nextOf(first.producer(), append.earlier) - first.sequence() + WRAP / 2) / WRAP;
+        return wraps <= 0 ? first : first.plus(wraps * WRAP);
+    }
+
+    private synchronized long nextOf(long producer, ProducerHistory earlier) {
+        Line line = lines.get(producer);
+        if (line != null && !line.runs.isEmpty()) {
+            return line.next;
+        }
+        ProducerHistory.Producer past = earlier.of(producer);
+        return past == null ? 0 : past.next();
+    }
+
+    /** Looks at this segment alone. */
+    Look look(ProducerSequence first) {
+        return look(first, ProducerHistory.NONE, false);
+    }
+
+    /**
+     * @param isStrict whether a producer must start at 0 and continue without a gap from segment to
+     *     segment; otherwise, it may start each segment at any number that it has not used
+     */
+    private synchronized Look look(
+            ProducerSequence first, ProducerHistory earlier, boolean isStrict) {
+        if (first.isKafka() && latestEpoch(first.producer(), earlier) > first.producer()) {
+            return Look.FENCED;
+        }
+        long sequence = first.sequence();
+        Line line = lines.get(first.producer());
+        if (line != null && sequence < line.next && line.holding(sequence) != null) {
+            return Look.KNOWN;
+        }
+        ProducerHistory.Producer past = earlier.of(first.producer());
+        if (past != null && past.holding(sequence) != null) {
+            return Look.EARLIER;
+        }
+        if (line != null && sequence < line.forgottenEnd
+                || past != null && sequence < past.forgottenEnd()) {
+            return Look.FORGOTTEN;
+        }
+        if (isStrict && (line == null || line.runs.isEmpty())) {
+            long expected = past == null ? 0 : past.next();
+            boolean skips =
+                    sequence > expected
+                            && (line == null || sequence <= line.next)
+                            && maySkip(first, earlier);
+            return skips ? Look.NEXT : compare(sequence, expected);
+        }
+        return line == null ? Look.NEXT : compare(sequence, line.next);
+    }
+
+    /** Whether a producer may start this segment at a later number than expected. */
+    private boolean maySkip(ProducerSequence first, ProducerHistory earlier) {
+        return switch (first.origin()) {
+            case NATIVE -> earlier.mayLackEntriesOf(first.producer());
+            case KAFKA -> false;
+            case KAFKA_OLDEST -> {
+                long latest = latestEpoch(first.producer(), earlier);
+                yield latest == NO_EPOCH || !hasEntries(latest) && earlier.mayLackEntriesOf(latest);
+            }
+        };
+    }
+
+    /** The latest epoch of a Kafka producer that has entries here or earlier, packed. */
+    private synchronized long latestEpoch(long producer, ProducerHistory earlier) {
+        Long here = lines.floorKey(ProducerEpoch.lastOf(producer));
+        while (here != null && here >= ProducerEpoch.firstOf(producer) && !hasEntries(here)) {
+            here = lines.lowerKey(here);
+        }
+        Long past = earlier.producers().floorKey(ProducerEpoch.lastOf(producer));
+        long latest = Math.max(here == null ? NO_EPOCH : here, past == null ? NO_EPOCH : past);
+        return latest >= ProducerEpoch.firstOf(producer) ? latest : NO_EPOCH;
+    }
+
+    private boolean hasEntries(long producer) {
+        Line line = lines.get(producer);
+        return line != null && !line.runs.isEmpty();
+    }
+
+    private static Look compare(long sequence, long expected) {
+        if (sequence == expected) {
+            return Look.NEXT;
+        }
+        return sequence > expected ? Look.GAP : Look.OVERTAKEN;
+    }
+
+    /** Explains why an append is not its producer's next one. */
+    public String outOfOrder(QueuedAppend append) {
+        ProducerSequence first = append.request.first();
+        long next = nextOf(first.producer(), append.earlier);
+        return "expected sequence number %d from producer %s, got %d; nothing was stored, send its batches in order"
+                .formatted(
+                        first.sequence() < WRAP ? next % WRAP : next,
+                        first.isKafka() ? ProducerEpoch.unpack(first.producer()) : first.producer(),
+                        first.sequence());
+    }
+
+    /** Explains why an append is fenced. */
+    public String fenced(QueuedAppend append) {
+        long producer = append.request.first().producer();
+        return "expected producer %s or later, got epoch %d; this attempt stored nothing"
+                .formatted(
+                        ProducerEpoch.unpack(latestEpoch(producer, append.earlier)),
+                        ProducerEpoch.unpack(producer).epoch());
+    }
+
+    /** Entries that are next are being written from now on. */
+    public Run begin(ProducerSequence first, int count) {
+        return begin(first, count, true);
+    }
+
+    /**
+     * @param keepsBatches whether the producer's last batches are remembered however long they are,
+     *     which only records need
+     */
+    public synchronized Run begin(ProducerSequence first, int count, boolean keepsBatches) {
+        Line line = lines.computeIfAbsent(first.producer(), producer -> new Line());
+        joinLast(line);
+        var run = new Run(first.sequence(), count);
+        line.runs.addLast(run);
+        line.next = run.end();
+        // One run more than a producer needs, because the log may still refuse the last one.
+        while (isOld(line.runs.peekFirst(), line, keepsBatches)
+                && line.runs.size() > (keepsBatches ? ProducerHistory.RUNS_MIN + 1 : 1)) {
+            line.forgottenEnd = line.runs.pollFirst().end();
+        }
+        return run;
+    }
+
+    /** A run of records may hold many requests, so it is kept until the last of them is old. */
+    private static boolean isOld(Run run, Line line, boolean isRecords) {
+        return line.next - (isRecords ? run.end() - 1 : run.sequence) > SEQUENCES_MAX;
+    }
+
+    /** Few long runs instead of many short ones. */
+    private static void joinLast(Line line) {
+        Run last = line.runs.pollLast();
+        Run before = line.runs.peekLast();
+        if (before != null && before.isFollowedBy(last)) {
+            before.count += last.count;
+        } else if (last != null) {
+            line.runs.addLast(last);
+        }
+    }
+
+    public synchronized void stored(Run run, long firstOffset) {
+        run.offset = firstOffset;
+    }
+
+    /** Nothing of it was written; it may come again. */
+    public synchronized void undo(ProducerSequence first, Run run) {
+        Line line = lines.get(first.producer());
+        if (line == null) {
+            return;
+        }
+        line.runs.remove(run);
+        line.undoneStart = Math.min(line.undoneStart, run.sequence);
+        line.next = line.runs.isEmpty() ? line.undoneStart : line.runs.peekLast().end();
+    }
+
+    /** Notes a refused append, unless it repeats one that an earlier segment has. */
+    public void refused(QueuedAppend append) {
+        if (!append.request.first().isNone() && look(append) == Look.NEXT) {
+            refused(firstOf(append));
+        }
+    }
+
+    /** Entries came and were refused: nothing behind them is taken before they come again. */
+    synchronized void refused(ProducerSequence first) {
+        if (!isFull()) {
+            lines.computeIfAbsent(
+                    first.producer(),
+                    producer -> {
+                        var line = new Line();
+                        line.next = first.sequence();
+                        return line;
+                    });
+        }
+    }
+
+    /** What it weighs: producers, and rows of their entries. */
+    public synchronized int size() {
+        int size = lines.size();
+        for (Line line : lines.values()) {
+            size += line.runs.size();
+        }
+        return size;
+    }
+
+    /**
+     * Where an entry is, when nothing more comes: empty if it certainly is not there.
+     *
+     * @return empty if this table cannot tell any more
+     */
+    public synchronized Optional<OptionalLong> whereInAll(ProducerSequence mark) {
+        return switch (look(mark)) {
+            case KNOWN ->
+                    Optional.of(offsetOf(mark))
+                            .filter(offset -> offset != NOT_YET)
+                            .map(OptionalLong::of);
+            case FORGOTTEN, EARLIER -> Optional.empty();
+            case NEXT, GAP, OVERTAKEN, FENCED -> Optional.of(OptionalLong.empty());
+        };
+    }
+
+    /** What the segment has, once its writer has stopped; empty if that is not known for sure. */
+    public synchronized Optional<ProducerHistory> history(int segment) {
+        var producers = new HashMap<Long, ProducerHistory.Producer>();
+        for (Map.Entry<Long, Line> one : lines.entrySet()) {
+            Line line = one.getValue();
+            if (line.runs.stream().anyMatch(run -> run.offset == NOT_YET)
+                    || line.forgottenEnd > 0 && line.runs.size() < ProducerHistory.RUNS_MIN) {
+                return Optional.empty();
+            }
+            List<ProducerHistory.Run> runs =
+                    line.runs.stream()
+                            .map(
+                                    run ->
+                                            new ProducerHistory.Run(
+                                                    run.sequence, run.count, segment, run.offset))
+                            .toList();
+            if (!runs.isEmpty()) {
+                producers.put(
+                        one.getKey(), new ProducerHistory.Producer(0, line.forgottenEnd, runs));
+            }
+        }
+        return Optional.of(new ProducerHistory(producers, false, 0, List.of()));
+    }
+
+    /** Where a known entry is; negative while that is not settled. */
+    public synchronized long offsetOf(ProducerSequence mark) {
+        Run run = runOf(mark);
+        return run == null || run.offset == NOT_YET
+                ? NOT_YET
+                : run.offset + mark.sequence() - run.sequence;
+    }
+
+    /** How many entries lie in a row from a known one on, at most {@code countMax}. */
+    public synchronized int inARow(ProducerSequence mark, int countMax) {
+        Run run = runOf(mark);
+        return run == null ? 0 : (int) Math.min(run.end() - mark.sequence(), countMax);
+    }
+
+    private Run runOf(ProducerSequence mark) {
+        Line line = lines.get(mark.producer());
+        return line == null ? null : line.holding(mark.sequence());
+    }
+}

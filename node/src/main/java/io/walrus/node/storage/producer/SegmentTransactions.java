@@ -1,0 +1,83 @@
+package io.walrus.node.storage.producer;
+
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.TransactionCheckpoint.Open;
+import io.walrus.metadata.TransactionCheckpoint.Status;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * What one segment's own entries show about its transactions. Committed ones take no memory. Any
+ * thread may call; the lock guards all fields.
+ */
+public final class SegmentTransactions {
+
+    /** A segment with this many aborted transactions is full. */
+    private static final int ABORTED_MAX = 20_000;
+
+    private static final int BYTES_PER_TRANSACTION = 64;
+
+    /** The transactions without a marker among a segment's first {@code count} entries. */
+    public record Prefix(long count, List<Open> unfinished) {}
+
+    private record First(long producer, long offset) {}
+
+    private final Map<Long, First> unfinished = new LinkedHashMap<>();
+    private final Set<Long> aborted = new HashSet<>();
+
+    /** The offset after the last transactional entry. */
+    private long end;
+
+    private volatile boolean isFull;
+
+    public synchronized void addRecords(long transaction, long producer, long offset, int count) {
+        unfinished.putIfAbsent(transaction, new First(producer, offset));
+        end = offset + count;
+    }
+
+    public synchronized void addMarker(long transaction, boolean commits, long offset) {
+        if (unfinished.remove(transaction) != null && !commits) {
+            aborted.add(transaction);
+            isFull = aborted.size() >= ABORTED_MAX;
+        }
+        end = offset + 1;
+    }
+
+    /** The status of a transaction that has a record here; it is open until its marker is here. */
+    public synchronized Status statusOf(long transaction) {
+        if (unfinished.containsKey(transaction)) {
+            return Status.OPEN;
+        }
+        return aborted.contains(transaction) ? Status.ABORTED : Status.COMMITTED;
+    }
+
+    /** The transactions without a marker, oldest first, given the number of this segment. */
+    public synchronized List<Open> unfinished(int segment) {
+        var all = new ArrayList<Open>(unfinished.size());
+        unfinished.forEach(
+                (transaction, first) ->
+                        all.add(
+                                new Open(
+                                        transaction,
+                                        first.producer(),
+                                        new CursorPosition(segment, first.offset()))));
+        return all;
+    }
+
+    /** Describes at least the first {@code count} entries, all of which must have been added. */
+    public synchronized Prefix prefix(int segment, long count) {
+        return new Prefix(Math.max(count, end), unfinished(segment));
+    }
+
+    boolean isFull() {
+        return isFull;
+    }
+
+    public synchronized long memoryBytes() {
+        return (long) BYTES_PER_TRANSACTION * (unfinished.size() + aborted.size());
+    }
+}

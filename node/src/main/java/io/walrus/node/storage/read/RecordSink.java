@@ -1,0 +1,82 @@
+package io.walrus.node.storage.read;
+
+import io.walrus.metadata.SegmentMetadata;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Receives the entries of a read, directly from the log if this node holds them.
+ *
+ * <p>Offsets ascend, but need not be consecutive: a segment may have holes. The methods are called
+ * on one thread at a time, and must not block.
+ */
+public interface RecordSink {
+
+    /** How far a sink follows a compacted segment from its first entry. */
+    enum Reach {
+        SEGMENT,
+        /** The entries share the segment number of their places. */
+        PART,
+        /** The entries are in one part, and have no hole between them. */
+        CONSECUTIVE;
+
+        /** The values in the order of their numbers in READGEN. */
+        public static final List<Reach> BY_CODE = List.of(SEGMENT, PART, CONSECUTIVE);
+    }
+
+    /** Which entries of transactions a sink gets. The others look like holes. */
+    enum Isolation {
+        /** Committed records. The read ends before the first record of an open transaction. */
+        COMMITTED,
+        /** All records, but no markers. */
+        UNCOMMITTED,
+        /** Everything that is stored. Only this node's own copy can be read in this way. */
+        STORED
+    }
+
+    default Isolation isolation() {
+        return Isolation.COMMITTED;
+    }
+
+    /** The transactions that a committed read treats as aborted, so that they do not end it. */
+    default Set<Long> skippedTransactions() {
+        return Set.of();
+    }
+
+    /** Announces the segment that the following entries belong to. */
+    default void startSegment(SegmentMetadata segment) {}
+
+    /**
+     * Offers the next entry.
+     *
+     * @param offset the entry's offset in the stored segment, which may have several parts
+     * @param stored the {@code EntryHeader} at the buffer's position, followed by the body up to
+     *     its limit. It is valid only during the call, and must not be changed
+     * @return false if the entry was not taken, which ends the read before it
+     */
+    boolean offer(long offset, long appendedMillis, ByteBuffer stored);
+
+    /** The read ends once the sink has taken this many entries. */
+    default int entriesMax() {
+        return Integer.MAX_VALUE;
+    }
+
+    /** How many bytes to request if another node has the entries. It sends at least one entry. */
+    int bytesWanted();
+
+    /** Whether another thread should decompress the entries that follow this read. */
+    default boolean wantsReadAhead() {
+        return true;
+    }
+
+    /** Keeps another node from sending entries that the sink would refuse. */
+    default Reach reach() {
+        return Reach.SEGMENT;
+    }
+
+    /** Whether the sink ignores times, keys and headers, which the oldest release cannot send. */
+    default boolean needsOnlyPayloads() {
+        return false;
+    }
+}

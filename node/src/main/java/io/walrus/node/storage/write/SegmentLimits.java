@@ -1,0 +1,77 @@
+package io.walrus.node.storage.write;
+
+import io.walrus.metadata.CompactionState;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The size and the age at which a topic's own settings end its open segment.
+ *
+ * @param bytesMax replaces the node's limit, unless it is 0
+ * @param ageMillisMax a segment ends this long after its first append
+ */
+public record SegmentLimits(long bytesMax, long ageMillisMax) {
+
+    /**
+     * The settings apply while a partition has fewer uncompacted segments than this, because tiny
+     * segments would otherwise make the metadata grow without limit. Compaction merges its own.
+     */
+    public static final int SEGMENTS_MAX = 256;
+
+    /** Kafka's default for {@code segment.ms}, which only a compacted topic needs. */
+    public static final long COMPACTED_AGE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(7);
+
+    static final SegmentLimits NONE = new SegmentLimits(0, Long.MAX_VALUE);
+
+    public static SegmentLimits of(TopicMetadata topic) {
+        return hasUncompacted(topic, SEGMENTS_MAX) ? NONE : setOn(topic);
+    }
+
+    /** Returns whether a topic has just reached the number of segments that suspends its limits. */
+    public static boolean areSuspendedFrom(TopicMetadata topic) {
+        return hasUncompacted(topic, SEGMENTS_MAX)
+                && !hasUncompacted(topic, SEGMENTS_MAX + 1)
+                && !setOn(topic).equals(NONE);
+    }
+
+    /** Returns whether that many of the newest segments are beyond the cleaned offset. */
+    private static boolean hasUncompacted(TopicMetadata topic, int count) {
+        List<SegmentMetadata> segments = topic.segments();
+        return segments.size() >= count
+                && segments.get(segments.size() - count).baseOffset().orElse(Long.MAX_VALUE)
+                        >= topic.compaction().map(CompactionState::cleanedOffset).orElse(0L);
+    }
+
+    private static SegmentLimits setOn(TopicMetadata topic) {
+        Map<String, String> settings = topic.settings();
+        if (settings.isEmpty()) {
+            return NONE;
+        }
+        long age = ageMillisOf(settings);
+        long jitterMax =
+                Math.min(
+                        age,
+                        TopicSettings.number(settings, TopicSettings.SEGMENT_JITTER_MILLIS, 0));
+        // The jitter must differ between partitions, and stay the same for one segment.
+        long scattered = (topic.id() * 31 + topic.lastSegment().number()) * 0x9e3779b97f4a7c15L;
+        return new SegmentLimits(
+                TopicSettings.number(settings, TopicSettings.SEGMENT_BYTES, 0),
+                jitterMax > 0 ? age - Math.floorMod(scattered, jitterMax) : age);
+    }
+
+    private static long ageMillisOf(Map<String, String> settings) {
+        return TopicSettings.isCompactionEnabled(settings)
+                ? Math.min(
+                        TopicSettings.number(
+                                settings,
+                                TopicSettings.SEGMENT_MILLIS,
+                                COMPACTED_AGE_MILLIS_DEFAULT),
+                        TopicSettings.number(
+                                settings, TopicSettings.COMPACTION_LAG_MILLIS_MAX, Long.MAX_VALUE))
+                : TopicSettings.number(settings, TopicSettings.SEGMENT_MILLIS, Long.MAX_VALUE);
+    }
+}

@@ -1,0 +1,141 @@
+package io.walrus.node.task.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.PatternLayout;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.FileAppender;
+import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
+import io.walrus.node.task.OutOfMemory;
+import io.walrus.text.ControlCharacters;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.slf4j.LoggerFactory;
+
+/** Sends the log of the process to a file, or its warnings to standard error. */
+public final class NodeLogging {
+
+    private static final String PATTERN = "%d{HH:mm:ss.SSS} %-5level %logger{0} - %msg%n%ex{full}";
+
+    /**
+     * These warn, with a stack trace for each, of connections that come in the moment in which a
+     * server stops. They are closed, as they should be.
+     */
+    private static final List<String> WARN_OF_LATE_CONNECTIONS =
+            List.of("io.netty.bootstrap.ServerBootstrap", "io.netty.channel.AbstractChannel");
+
+    private static final String RAFT_LIBRARY = "com.alipay";
+
+    /** Matches the messages of the Raft library that are not logged. */
+    private static volatile Predicate<String> isMuted = message -> false;
+
+    private NodeLogging() {}
+
+    static void muteRaft(Predicate<String> messages) {
+        isMuted = messages;
+    }
+
+    /** Warnings only: for commands, and for a node without a log file. */
+    public static void toStandardError() {
+        var context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        context.reset();
+        warnOnStandardError(context);
+        watchForOutOfMemory(context);
+    }
+
+    /** For a context that is not configured yet. */
+    public static void warnOnStandardError(LoggerContext context) {
+        var console = new ConsoleAppender<ILoggingEvent>();
+        console.setTarget("System.err");
+        start(context, console, Level.WARN, Level.ERROR);
+    }
+
+    /** Everything from INFO on, to a file whose directory exists. */
+    public static void toFile(Path logFile) throws IOException {
+        Path parent = logFile.toAbsolutePath().getParent();
+        if (parent != null && !Files.isDirectory(parent)) {
+            throw new IOException("--log-file: no such directory: " + parent);
+        }
+        var file = new FileAppender<ILoggingEvent>();
+        file.setFile(logFile.toString());
+        var context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        context.reset();
+        start(context, file, Level.INFO, Level.WARN);
+        watchForOutOfMemory(context);
+    }
+
+    /** Vert.x, Netty and the Raft library catch errors on their threads, and only log them. */
+    private static void watchForOutOfMemory(LoggerContext context) {
+        var watch =
+                new UnsynchronizedAppenderBase<ILoggingEvent>() {
+                    @Override
+                    protected void append(ILoggingEvent event) {
+                        if (event.getThrowableProxy() instanceof ThrowableProxy logged) {
+                            OutOfMemory.check(logged.getThrowable());
+                        }
+                    }
+                };
+        watch.setContext(context);
+        watch.start();
+        context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(watch);
+    }
+
+    private static void start(
+            LoggerContext context,
+            OutputStreamAppender<ILoggingEvent> appender,
+            Level ours,
+            Level raft) {
+        Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+        root.setLevel(ours);
+        context.getLogger(RAFT_LIBRARY).setLevel(raft);
+        WARN_OF_LATE_CONNECTIONS.forEach(name -> context.getLogger(name).setLevel(Level.ERROR));
+        var layout = new EscapingLayout();
+        layout.setContext(context);
+        layout.setPattern(PATTERN);
+        layout.start();
+        var encoder = new LayoutWrappingEncoder<ILoggingEvent>();
+        encoder.setContext(context);
+        encoder.setLayout(layout);
+        encoder.start();
+        appender.setContext(context);
+        appender.setEncoder(encoder);
+        appender.addFilter(new MutedMessages());
+        appender.start();
+        root.addAppender(appender);
+    }
+
+    /**
+     * Libraries and exceptions may quote a client. Only the first line of an event starts at the
+     * margin, so that no text can pass for another event.
+     */
+    private static final class EscapingLayout extends PatternLayout {
+        private static final Pattern UNINDENTED_LINE = Pattern.compile("\n(?=[^\t])");
+
+        @Override
+        public String doLayout(ILoggingEvent event) {
+            String text = ControlCharacters.escapeKeepingLines(super.doLayout(event));
+            return UNINDENTED_LINE.matcher(text).replaceAll("\n  ");
+        }
+    }
+
+    private static final class MutedMessages extends Filter<ILoggingEvent> {
+        @Override
+        public FilterReply decide(ILoggingEvent event) {
+            return event.getLoggerName().startsWith(RAFT_LIBRARY)
+                            && isMuted.test(String.valueOf(event.getFormattedMessage()))
+                    ? FilterReply.DENY
+                    : FilterReply.NEUTRAL;
+        }
+    }
+}

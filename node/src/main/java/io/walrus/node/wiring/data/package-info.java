@@ -1,9 +1,0 @@
-/**
- * Creates and connects the parts of the data plane.
- *
- * <p>It is separate from the assembly of the whole node, because the simulation runs these parts
- * without ports, and because the health check and the Kafka listener are built on them.
- *
- * <p>This package is internal and can change in any release.
- */
-package io.walrus.node.wiring.data;

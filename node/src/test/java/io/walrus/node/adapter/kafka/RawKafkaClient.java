@@ -1,0 +1,43 @@
+package io.walrus.node.adapter.kafka;
+
+import java.io.IOException;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+
+/** A {@link BlockingClient} with helpers for malformed and partial requests. */
+public final class RawKafkaClient extends BlockingClient {
+    public RawKafkaClient(int port) throws IOException {
+        super(port);
+    }
+
+    /** Returns the frame of a request, for {@link #write}. */
+    public static byte[] frame(ApiMessage request, int version) {
+        return frame(header(request, version, 0), request);
+    }
+
+    /** Waits for the next byte, and returns whether the node closed the connection instead. */
+    public boolean isClosedByNode() throws IOException {
+        try {
+            return in.read() < 0;
+        } catch (SocketException reset) {
+            return true;
+        }
+    }
+
+    static MemoryRecords records(int length) {
+        byte[] bytes = new byte[length];
+        for (int i = 0; i < length; i++) {
+            bytes[i] = (byte) (i % 251);
+        }
+        return MemoryRecords.readableRecords(ByteBuffer.wrap(bytes));
+    }
+
+    static byte[] join(byte[]... parts) {
+        var all = ByteBuffer.allocate(Arrays.stream(parts).mapToInt(part -> part.length).sum());
+        Arrays.stream(parts).forEach(all::put);
+        return all.array();
+    }
+}

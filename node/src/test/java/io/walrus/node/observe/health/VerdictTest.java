@@ -1,0 +1,202 @@
+package io.walrus.node.observe.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.observe.event.EventLog;
+import io.walrus.node.observe.metrics.NodeMetrics;
+import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.HealthStatus;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** How reports become a verdict, and how that is shown. The simulation covers the causes. */
+final class VerdictTest {
+
+    private static NodeCondition node(int id, HealthReason... faults) {
+        return new NodeCondition(id, 1, true, 0, List.of(faults), true);
+    }
+
+    private static Verdict verdictOf(NodeCondition... nodes) {
+        return Verdict.of(List.of(nodes), ClusterMetadata.EMPTY, 0, up -> List.of());
+    }
+
+    private static List<HealthCode> codes(Verdict verdict) {
+        return verdict.reasons().stream().map(HealthReason::code).toList();
+    }
+
+    @Test
+    void possibleUpgradeIsReportedAndLeavesTheClusterHealthy() {
+        Verdict verdict =
+                Verdict.of(
+                        List.of(
+                                supporting(1, FeatureLevel.NEWEST, "rebalancing"),
+                                supporting(2, 8, "rebalancing")),
+                        ClusterMetadata.EMPTY,
+                        0,
+                        up -> List.of());
+
+        assertThat(verdict.reasons()).isEmpty();
+        assertThat(verdict.upgrade().possible()).isEqualTo(8);
+        assertThat(verdict.upgrade().waiting()).containsExactly("rebalancing");
+        var json = verdict.upgrade().toJson();
+        assertThat(json.getJsonArray("older_members").encode())
+                .isEqualTo("[{\"node\":2,\"level\":8}]");
+        assertThat(json.getJsonArray("higher_levels"))
+                .as("each level is described")
+                .hasSize(FeatureLevel.NEWEST - FeatureLevel.FIRST);
+    }
+
+    @Test
+    void levelThatNoUpgradeCanTargetIsNotOffered() {
+        List<NodeCondition> nodes = List.of(supporting(1, 9, ""), supporting(2, 4, ""));
+
+        assertThat(UpgradeStatus.of(ClusterMetadata.EMPTY, nodes).possible())
+                .isEqualTo(FeatureLevel.FIRST);
+    }
+
+    @Test
+    void earlierReleaseNeverCountsAsSupportingTheNewestLevel() {
+        var downgraded = new NodeCondition(2, 1, true, 0, List.of(), false);
+
+        assertThat(downgraded.withLevelFrom(Map.of(2, 9)).featureLevel()).isZero();
+        assertThat(downgraded.withLevelFrom(Map.of(2, 8)).featureLevel()).isEqualTo(8);
+        assertThat(NodeCondition.down(2, "").withLevelFrom(Map.of(2, 9)).featureLevel())
+                .isEqualTo(9);
+    }
+
+    private static NodeCondition supporting(int id, int level, String waiting) {
+        return new NodeCondition(id, 1, true, 0, List.of(), true, level, List.of(waiting), 0);
+    }
+
+    @Test
+    void docsListEveryCodeWithItsVerdictAndExitCode() throws IOException {
+        String page =
+                Files.readString(
+                        Path.of(System.getProperty("walrus.root", ".."), "node/docs/metrics.md"));
+        for (HealthCode code : HealthCode.values()) {
+            assertThat(page)
+                    .contains(
+                            "| `%s` | %s | %d |"
+                                    .formatted(
+                                            code.label(),
+                                            code.status().label(),
+                                            code.failsCheck() ? 1 : 0));
+            assertThat(HealthReason.of(code, 1).message()).doesNotContain("{");
+        }
+    }
+
+    @Test
+    void codesAreOrderedBySeverity() {
+        assertThat(List.of(HealthCode.values()))
+                .isSortedAccordingTo(
+                        Comparator.comparing(HealthCode::status)
+                                .thenComparing(HealthCode::failsCheck)
+                                .reversed());
+    }
+
+    @Test
+    void onlyNodeWithAFailedLogIsFailingEvenWithoutTopics() {
+        Verdict verdict = verdictOf(node(1, HealthReason.of(HealthCode.LOG_FAILED, 1)));
+
+        assertThat(codes(verdict))
+                .containsExactly(HealthCode.NO_WRITABLE_NODE, HealthCode.LOG_FAILED);
+        assertThat(verdict.status()).isEqualTo(HealthStatus.FAILING);
+    }
+
+    @Test
+    void nodesThatAnswerButHaveNoLeaderOrSeveralAreFailing() {
+        var leaderless = new NodeCondition(1, 0, false, 0, List.of(), true);
+        var otherLeader = new NodeCondition(2, 2, true, 0, List.of(), true);
+
+        assertThat(codes(verdictOf(leaderless))).containsExactly(HealthCode.NO_METADATA_LEADER);
+        assertThat(codes(verdictOf(node(1), otherLeader)))
+                .containsExactly(HealthCode.NO_METADATA_LEADER);
+        assertThat(codes(verdictOf(leaderless, otherLeader))).containsExactly(HealthCode.NO_LEASE);
+    }
+
+    @Test
+    void earlierReleaseIsJudgedByItsMetricsAndListedAsPartlyChecked() {
+        var metrics =
+                new JsonObject(
+                        """
+                        {"id":2,"current_leader":1,"disk_full":true,"replicas":{"lagging_segments":4},
+                         "stalled":{"count":1,"longest":[
+                           {"operation":"seal","topic":"t","segment":7,"millis":12400,"cause":"no space"}]}}""");
+
+        Verdict verdict = verdictOf(node(1), NodeCondition.fromMetrics(metrics));
+
+        assertThat(codes(verdict))
+                .containsExactly(
+                        HealthCode.SEAL_STALLED, HealthCode.DISK_FULL, HealthCode.TOO_FEW_REPLICAS);
+        assertThat(verdict.partlyChecked()).containsExactly(2);
+    }
+
+    @Test
+    void faultOfALaterReleaseIsNotIgnored() {
+        String json =
+                node(2, HealthReason.of(HealthCode.DISK_FULL, 2))
+                        .toJson()
+                        .replace("disk_full", "on_fire");
+
+        Verdict verdict = verdictOf(node(1), NodeCondition.fromJson(new JsonObject(json)));
+
+        assertThat(verdict.status()).isEqualTo(HealthStatus.DEGRADED);
+        assertThat(verdict.reasons().get(0).message()).contains("Node 2", "on_fire");
+    }
+
+    @Test
+    void messageNamesOnlyTopicsThatTheClientMayKnow() {
+        Verdict verdict =
+                verdictOf(
+                        node(
+                                1,
+                                new HealthReason(
+                                        HealthCode.REQUESTS_FAILING,
+                                        1,
+                                        2,
+                                        "pay@1",
+                                        "GET on pay@1")));
+
+        assertThat(verdict.toJson("pay"::equals).encode())
+                .contains(
+                        "requests for 2 partitions keep failing (for example, GET on pay@1). Check");
+        assertThat(verdict.toJson(topic -> false).encode())
+                .contains("requests_failing")
+                .doesNotContain("pay");
+    }
+
+    @Test
+    void liveNodeIsNotBlamedForDataThatIsOutOfReach() {
+        Verdict verdict =
+                verdictOf(
+                        node(1, HealthReason.of(HealthCode.REQUESTS_FAILING, 1)),
+                        node(2, HealthReason.of(HealthCode.GROUP_NOT_LOADED, 2)));
+
+        assertThat(verdict.status()).isEqualTo(HealthStatus.FAILING);
+        assertThat(verdict.reasons())
+                .extracting(HealthReason::code)
+                .containsExactly(HealthCode.GROUP_NOT_LOADED);
+    }
+
+    @Test
+    void metricsShowTheVerdictAndItsReasons() {
+        var status = new FakeNodeStatus();
+        var metrics = new NodeMetrics(status, new EventLog(() -> 0));
+
+        metrics.show(verdictOf(node(1), node(2), NodeCondition.down(3, "")));
+
+        assertThat(metrics.page(List.of(), List.of(), List.of()))
+                .contains(
+                        "walrus_health{node=\"1\"} 1.0",
+                        "walrus_health_reason{node=\"1\",reason=\"node_down\"} 1.0",
+                        "walrus_health_reason{node=\"1\",reason=\"disk_full\"} 0.0");
+    }
+}

@@ -1,0 +1,48 @@
+package io.walrus.node.observe.page;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.observe.health.FakeNodeStatus;
+import io.walrus.node.operation.transaction.Transactions;
+import io.walrus.node.plane.DataPlane;
+
+/** Creates the queries of console pages for tests in other packages. */
+public final class Queries {
+
+    private Queries() {}
+
+    /** Returns a query that may see everything, and runs on the calling thread. */
+    public static ClusterQuery over(DataPlane plane) {
+        var source =
+                new ClusterQuery.Source() {
+                    @Override
+                    public Future<DataPlane> plane() {
+                        return Future.succeededFuture(plane);
+                    }
+
+                    @Override
+                    public Future<Transactions> transactions() {
+                        throw new UnsupportedOperationException();
+                    }
+
+                    @Override
+                    public Future<NodeLoad> loadOf(NodeMetadata node) {
+                        throw new UnsupportedOperationException();
+                    }
+                };
+        var everything =
+                new ClusterQuery.Scope() {
+                    @Override
+                    public boolean seesAll() {
+                        return true;
+                    }
+
+                    @Override
+                    public boolean sees(String topic) {
+                        return true;
+                    }
+                };
+        return new ClusterQuery.Factory(source, new FakeNodeStatus(), 60_000)
+                .start(Runnable::run, everything);
+    }
+}

@@ -1,0 +1,99 @@
+package io.walrus.node.operation.append;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.ManualScheduler;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+
+/** A leader looks for earlier producers while another handover saves them for a removal. */
+final class ProducerHandoverTest {
+
+    private static final String TOPIC = "orders";
+    private static final long PRODUCER = 7;
+
+    private final FakeMetadata metadata = new FakeMetadata();
+
+    private record Replica(
+            CompletionStage<ProducerHistory> answer, ClusterClock clock, long nowNanos)
+            implements ProducerHandover.Node {
+        @Override
+        public CompletionStage<ProducerHistory> producersOf(
+                StoredSegment segment, SegmentMetadata known) {
+            return answer;
+        }
+
+        @Override
+        public void ready(ProducerHandover handover) {}
+    }
+
+    @Test
+    void producersOfASegmentThatIsRemovedDuringTheReadComeFromTheCheckpoint() {
+        createTwoSegments();
+        var slowRead = new CompletableFuture<ProducerHistory>();
+        ProducerHandover leader = handover(slowRead);
+        leader.proceed();
+        handover(CompletableFuture.completedStage(oneProducer())).proceed();
+        apply(new MetadataCommand.RemoveSegments(TOPIC, topic().id(), 2, RetentionRule.EVERYTHING));
+
+        slowRead.completeExceptionally(new IllegalStateException("the segment was removed"));
+        leader.proceed();
+
+        assertThat(ProducerHistory.checkpointOf(topic()).knows(PRODUCER)).isTrue();
+        assertThat(leader.admit(true))
+                .isInstanceOfSatisfying(
+                        Admission.Granted.class,
+                        granted -> assertThat(granted.earlier().knows(PRODUCER)).isTrue());
+    }
+
+    private void createTwoSegments() {
+        apply(new MetadataCommand.FoundCluster("c", 1, 1));
+        apply(new MetadataCommand.RegisterNode(new NodeMetadata(1, "h:1", "h", 1, "s1", 1), ""));
+        apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY));
+        apply(new MetadataCommand.CreateTopic(TOPIC, Placement.single(1)));
+        apply(
+                new MetadataCommand.RollOver(
+                        new SegmentId(TOPIC, 1),
+                        topic().epoch(),
+                        "s1",
+                        3,
+                        CursorPosition.START,
+                        Placement.single(1)));
+    }
+
+    private static ProducerHistory oneProducer() {
+        var producer =
+                new ProducerHistory.Producer(0, 0, List.of(new ProducerHistory.Run(0, 3, 1, 0)));
+        return new ProducerHistory(new TreeMap<>(Map.of(PRODUCER, producer)), false, 0, List.of());
+    }
+
+    private ProducerHandover handover(CompletionStage<ProducerHistory> answer) {
+        var replica = new Replica(answer, new ClusterClock(new ManualScheduler()), 0);
+        return new ProducerHandover(StoredSegment.of(topic(), 2), true, metadata, replica);
+    }
+
+    private void apply(MetadataCommand command) {
+        assertThat(metadata.apply(command).isApplied()).as("%s", command).isTrue();
+    }
+
+    private TopicMetadata topic() {
+        return metadata.view().topic(TOPIC).orElseThrow();
+    }
+}

@@ -1,0 +1,251 @@
+package io.walrus.node.operation.transaction;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.operation.transaction.CoordinatorRequest.End;
+import io.walrus.node.operation.transaction.CoordinatorRequest.Init;
+import io.walrus.node.operation.transaction.CoordinatorRequest.Join;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.TransactionalProducer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class TransactionRulesTest {
+
+    private static final Participant ORDERS = Participant.of(new StoredTopic("orders", 7));
+
+    private long nowMillis = 1_000;
+    private final TransactionState state = new TransactionState();
+    private final TransactionRules rules =
+            new TransactionRules(1, state, () -> ClusterMetadata.EMPTY, () -> nowMillis, () -> 0);
+
+    @Test
+    void repeatedCommitSucceedsAfterAFenceButGrantsNoEpoch() {
+        TransactionalProducer zombie = init("id");
+        join(zombie);
+        end(zombie, true);
+        TransactionalProducer successor = init("id");
+        join(successor);
+        end(successor, false);
+
+        TransactionalProducer next = end(zombie, true);
+
+        assertRefused(ErrorCode.FENCED, () -> join(next));
+        assertRefused(ErrorCode.FENCED, () -> end(next, false));
+        assertRefused(ErrorCode.FENCED, () -> rules.init(new Init("id", 1, next)));
+    }
+
+    @Test
+    void commitThatIsNoLongerRememberedIsNotReportedAsFailed() {
+        TransactionalProducer first = init("id");
+        join(first);
+        end(first, true);
+        IntStream.range(0, 10).forEach(i -> init("id"));
+
+        assertRefused(ErrorCode.FORGOTTEN, () -> end(first, true));
+    }
+
+    @Test
+    void forwardedEndCannotReachTheNextTransactionOfTheSameEpoch() {
+        TransactionalProducer producer = init("id");
+        var delayed = new End(producer, join(producer), true);
+        rules.end(delayed);
+        long next = join(producer);
+
+        rules.end(delayed);
+
+        assertThat(state.find(next).orElseThrow().state).isEqualTo(TransactionReport.State.OPEN);
+    }
+
+    @Test
+    void producerContinuesAfterItsTimeoutButCannotCommit() {
+        TransactionalProducer producer = init("id");
+        rules.abort(state.find(join(producer)).orElseThrow(), Holder.Result.TIMED_OUT);
+
+        assertRefused(ErrorCode.ABORTED, () -> join(producer));
+        assertRefused(ErrorCode.ABORTED, () -> end(producer, true));
+        assertThat(end(producer, false))
+                .isEqualTo(rules.init(new Init("id", 1, producer)))
+                .isEqualTo(producer.at(1));
+    }
+
+    @Test
+    void producerIdChangesWhenTheEpochsRunOut() {
+        TransactionalProducer last = init("id").at(Short.MAX_VALUE - 1);
+        state.apply(new Holder(last, 1, 0, List.of()));
+        join(last);
+
+        TransactionalProducer next = end(last, true);
+
+        assertThat(next.epoch()).isZero();
+        assertThat(next.producerId()).isNotEqualTo(last.producerId());
+        assertThat(end(last, true)).isEqualTo(next);
+    }
+
+    @Test
+    void transactionFromTheFutureAgesAcrossTerms() {
+        long number = join(init("id"));
+
+        for (long millis : List.of(100L, 300L)) {
+            assertThat(
+                            new TransactionRules(
+                                            1,
+                                            state,
+                                            () -> ClusterMetadata.EMPTY,
+                                            () -> millis,
+                                            () -> 0)
+                                    .takeChanges())
+                    .isEmpty();
+        }
+
+        assertThat(state.find(number).orElseThrow().ageMillis(0)).isEqualTo(200);
+    }
+
+    @Test
+    void numberOfTransactionsIsLimited() {
+        IntStream.range(0, TransactionRules.UNFINISHED_MAX).forEach(i -> join(init("id-" + i)));
+        TransactionalProducer late = init("late");
+
+        assertRefused(ErrorCode.AT_LIMIT, () -> join(late));
+        state.apply(new TransactionRecord.Finished(state.unfinished().iterator().next().number()));
+        assertThat(join(late)).isPositive();
+    }
+
+    @Test
+    void sizeOfATransactionIsLimited() {
+        TransactionalProducer producer = init("id");
+        rules.join(
+                new Join(
+                        producer,
+                        IntStream.range(0, TransactionRules.PARTICIPANTS_MAX)
+                                .mapToObj(i -> Participant.of(new StoredTopic("t", i)))
+                                .toList(),
+                        true));
+
+        assertRefused(ErrorCode.AT_LIMIT, () -> join(producer));
+    }
+
+    @Test
+    void onlyAnIdleIdMakesRoomForANewOne() {
+        join(init("busy"));
+        IntStream.range(1, TransactionRules.IDS_MAX).forEach(i -> init("id-" + i));
+        assertRefused(ErrorCode.AT_LIMIT, () -> init("late"));
+
+        nowMillis += 600_000;
+        init("late");
+
+        assertThat(state.holder("busy")).isPresent();
+        assertThat(state.holder("id-1")).isEmpty();
+    }
+
+    @Test
+    void logKeepsItsFormatAndReplaysToTheSameState() throws IOException {
+        TransactionalProducer producer = init("id");
+        rules.join(
+                new Join(
+                        producer,
+                        List.of(
+                                ORDERS,
+                                new Participant(ORDERS.topic(), new Participant.Cursor("c", 5))),
+                        true));
+        join(end(producer, true));
+        var records = new ArrayList<>(state.snapshot());
+        records.add(new TransactionRecord.Finished(1));
+        records.add(new TransactionRecord.Forgotten("other"));
+        records.add(new TransactionRecord.NumberUsed(3));
+
+        var replayed = new TransactionState();
+
+        try (InputStream file =
+                Objects.requireNonNull(getClass().getResourceAsStream("transactions-1.jsonl"))) {
+            List<Buffer> golden =
+                    Buffer.buffer(file.readAllBytes())
+                            .toString()
+                            .lines()
+                            .map(line -> Buffer.buffer().appendByte((byte) 1).appendString(line))
+                            .toList();
+            assertThat(records)
+                    .map(one -> TransactionRecord.encode(List.of(one), FeatureLevel.RECOVERY))
+                    .isEqualTo(golden);
+            golden.forEach(replayed::add);
+        }
+        assertThat(replayed.state().orElseThrow().snapshot()).isEqualTo(state.snapshot());
+    }
+
+    @Test
+    void lossesAreStoredOnlyAfterTheUpgrade() throws IOException {
+        TransactionalProducer producer = init("id");
+        rules.abort(state.find(join(producer)).orElseThrow(), Holder.Result.LOST_PART);
+        List<TransactionRecord> records =
+                List.of(
+                        new TransactionRecord.Joined(1, List.of(ORDERS), List.of(4)),
+                        state.holder("id").orElseThrow());
+
+        try (InputStream file =
+                Objects.requireNonNull(
+                        getClass().getResourceAsStream("transactions-level-10.jsonl"))) {
+            Buffer golden =
+                    Buffer.buffer()
+                            .appendByte((byte) 1)
+                            .appendString(Buffer.buffer(file.readAllBytes()).toString().strip());
+            assertThat(TransactionRecord.encode(records, FeatureLevel.SAFEGUARDS))
+                    .isEqualTo(golden);
+            assertThat(TransactionRecord.decode(golden)).isEqualTo(records);
+        }
+        assertThat(TransactionRecord.encode(records, FeatureLevel.RECOVERY).toString())
+                .doesNotContain("segments", "LOST_PART");
+    }
+
+    @Test
+    void latestCommitsOutliveATermAndAreRepeatedOnlyOnce() {
+        TransactionalProducer producer = init("id");
+        for (int i = 0; i <= TransactionState.RECENT_COMMITS_MAX; i++) {
+            long number = join(producer);
+            producer = end(producer, true);
+            state.apply(new TransactionRecord.Finished(number));
+        }
+        TransactionState.Unfinished repeated = state.recentCommits().get(0);
+        rules.repeat(repeated);
+        state.apply(new TransactionRecord.Finished(repeated.number()));
+
+        var next = new TransactionState();
+        state.snapshot().forEach(next::apply);
+
+        assertThat(next.unfinished()).isEmpty();
+        assertThat(next.recentCommits())
+                .hasSize(TransactionState.RECENT_COMMITS_MAX - 1)
+                .allMatch(one -> one.number() > repeated.number());
+    }
+
+    private TransactionalProducer init(String id) {
+        return rules.init(new Init(id, 60_000, null));
+    }
+
+    private long join(TransactionalProducer producer) {
+        return rules.join(new Join(producer, List.of(ORDERS), true));
+    }
+
+    private TransactionalProducer end(TransactionalProducer producer, boolean commits) {
+        return rules.end(new End(producer, CoordinatorRequest.ANY, commits));
+    }
+
+    private void assertRefused(ErrorCode code, Runnable request) {
+        rules.takeChanges();
+        assertThatThrownBy(request::run)
+                .isInstanceOfSatisfying(
+                        RefusedException.class,
+                        refused -> assertThat(refused.code()).isEqualTo(code));
+        assertThat(rules.takeChanges()).isEmpty();
+    }
+}

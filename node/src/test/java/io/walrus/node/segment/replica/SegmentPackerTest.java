@@ -1,0 +1,109 @@
+package io.walrus.node.segment.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.storage.OpenStore;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.write.DurableQuorum;
+import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.MemoryBudget;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class SegmentPackerTest {
+
+    private static final LeaseHolder SELF = new LeaseHolder(1, "store-1", 1);
+
+    @TempDir private Path dir;
+    private final FakeMetadata metadata = new FakeMetadata();
+    private final ManualScheduler scheduler = new ManualScheduler();
+    private long appendedBytes;
+    private final AppendLoad load = new AppendLoad(scheduler, () -> appendedBytes);
+
+    @BeforeEach
+    void foundCluster() {
+        metadata.apply(new MetadataCommand.FoundCluster("cluster", 1, 1));
+        var node = new NodeMetadata(1, "h:1", "h", 1, SELF.storeId(), 1);
+        metadata.apply(new MetadataCommand.RegisterNode(node, ""));
+        metadata.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY));
+    }
+
+    @Test
+    void offsetsOfKafkaGroupsAreLeftAlone() {
+        try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
+            sealSegment(open, OffsetsTopic.NAME);
+            sealSegment(open, "events");
+
+            assertThat(packer(open).report().pendingSegments()).isOne();
+        }
+    }
+
+    @Test
+    void smallSegmentsArePacedToo() {
+        try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
+            for (int topic = 0; topic < 10; topic++) {
+                sealSegment(open, "events-" + topic);
+            }
+            open.store().disk().check().toCompletableFuture().join();
+            SegmentPacker packer = packer(open);
+
+            packer.ticker().tick();
+            advance(50);
+            assertThat(packer.report().segments()).isBetween(1L, 4L);
+
+            advance(500);
+            assertThat(packer.report().segments()).isEqualTo(10);
+        }
+    }
+
+    private void advance(int millis) {
+        for (int i = 0; i < millis; i++) {
+            appendedBytes += 1 << 20;
+            scheduler.advance(1);
+        }
+    }
+
+    private SegmentPacker packer(OpenStore open) {
+        var packer =
+                new SegmentPacker(
+                        SELF, metadata, open.store(), scheduler, new MemoryBudget(8 << 20), load);
+        packer.onChange(ViewChange.whole(metadata.view()));
+        return packer;
+    }
+
+    private void sealSegment(OpenStore open, String name) {
+        metadata.apply(new MetadataCommand.CreateTopic(name, Placement.single(1)));
+        TopicMetadata topic = metadata.view().topic(name).orElseThrow();
+        StoredSegment segment = StoredSegment.of(topic, 1);
+        open.store()
+                .writers()
+                .openSegment(segment, topic.epoch(), DurableQuorum.of(1, List.of(1), 1));
+        open.append(segment, "entry".repeat(4_000));
+        open.store().writers().seal(segment).toCompletableFuture().join();
+        var seal =
+                new MetadataCommand.SealReplicated(
+                        new SegmentId(name, 1),
+                        topic.epoch(),
+                        SELF.storeId(),
+                        1,
+                        CursorPosition.START,
+                        Optional.of(Placement.single(1)),
+                        topic.lastSegment().copies());
+        assertThat(metadata.apply(seal).isApplied()).isTrue();
+    }
+}

@@ -1,0 +1,29 @@
+package io.walrus.node.segment.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class DueTopicsTest {
+
+    private final DueTopics due = new DueTopics();
+
+    @Test
+    void topicSleepsUntilItsDeadline() {
+        due.beginCheck("logs");
+        due.endCheck("logs", 500);
+        due.wake("without-a-rule");
+
+        assertThat(due.at(499)).isEmpty();
+        assertThat(due.at(500)).containsExactly("logs");
+    }
+
+    @Test
+    void appendDuringACheckKeepsTheTopicDue() {
+        due.beginCheck("logs");
+        due.wake("logs");
+        due.endCheck("logs", 500);
+
+        assertThat(due.at(0)).containsExactly("logs");
+    }
+}

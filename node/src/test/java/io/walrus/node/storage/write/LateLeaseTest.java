@@ -1,0 +1,119 @@
+package io.walrus.node.storage.write;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.walrus.metadata.SegmentId;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.engine.AppendOutcome;
+import io.walrus.node.storage.engine.StorageObserver;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.producer.AppendPipeline;
+import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.task.SystemScheduler;
+import io.walrus.wal.FsyncPolicy;
+import io.walrus.wal.Wal;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A lease that runs out between a write and its ack decides nothing until it is renewed or lost.
+ */
+final class LateLeaseTest {
+
+    private static final StoredSegment SEGMENT = new StoredSegment(new StoredTopic("events", 1), 1);
+
+    private enum Lease {
+        HELD,
+        LATE,
+        LOST
+    }
+
+    @TempDir private Path dir;
+    private final ExecutorService workers = Executors.newFixedThreadPool(2);
+    private volatile Lease lease = Lease.HELD;
+    private DurableQuorum quorum;
+    private SegmentStore store;
+
+    @BeforeEach
+    void open() {
+        var gate =
+                new WriteGate() {
+                    @Override
+                    public boolean mayWrite(SegmentId segment, long epoch) {
+                        return lease == Lease.HELD;
+                    }
+
+                    @Override
+                    public boolean isLate(SegmentId segment, long epoch) {
+                        return lease == Lease.LATE;
+                    }
+                };
+        var options = new StorageOptions(dir, FsyncPolicy.none(), 100, 1 << 20, 1);
+        store =
+                new SegmentStore(
+                        options,
+                        gate,
+                        full -> {},
+                        StorageObserver.NONE,
+                        new SystemScheduler("test-timer"));
+        store.open(workers, Wal::open);
+        quorum = DurableQuorum.of(1, List.of(1, 2), 2);
+        store.writers().openSegment(SEGMENT, 1, quorum).toCompletableFuture().join();
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+        workers.shutdownNow();
+    }
+
+    @Test
+    void anEntryIsAcknowledgedOnceTheLeaseIsRenewed() {
+        CompletableFuture<AppendOutcome> outcome = writtenWhileTheLeaseEnds();
+        await().during(Duration.ofMillis(100)).until(() -> !outcome.isDone());
+
+        lease = Lease.HELD;
+
+        assertThat(outcome.join()).isEqualTo(new AppendOutcome.Appended(SEGMENT.id(), 0, 1));
+    }
+
+    @Test
+    void nobodyCanTellWhatBecameOfItOnceTheLeaseIsLost() {
+        CompletableFuture<AppendOutcome> outcome = writtenWhileTheLeaseEnds();
+
+        lease = Lease.LOST;
+
+        assertThat(outcome.join()).isInstanceOf(AppendOutcome.Unknown.class);
+    }
+
+    @Test
+    void aLeaseThatIsNeverRenewedHoldsUpNobodyForEver() {
+        assertThat(writtenWhileTheLeaseEnds().join()).isInstanceOf(AppendOutcome.Unknown.class);
+    }
+
+    private CompletableFuture<AppendOutcome> writtenWhileTheLeaseEnds() {
+        var outcome = new CompletableFuture<AppendOutcome>();
+        store.writers()
+                .append(
+                        SEGMENT,
+                        AppendRequest.of(List.of(ByteBuffer.allocate(10))),
+                        new AppendPipeline(),
+                        outcome::complete)
+                .run();
+        await().until(() -> store.stats().entriesAppended() == 1);
+        lease = Lease.LATE;
+        quorum.durable(2, 1);
+        return outcome;
+    }
+}
