@@ -27,6 +27,7 @@ module io.walrus.client {
     exports io.walrus.client.bus;
     exports io.walrus.client.micrometer;
     exports io.walrus.protocol;
+    exports io.walrus.report;
     exports io.walrus.text;
 
     opens io.walrus.cli.backup to

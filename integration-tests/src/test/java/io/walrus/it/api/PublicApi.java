@@ -27,6 +27,7 @@ final class PublicApi {
                     "io.walrus.client.micrometer",
                     "io.walrus.text",
                     "io.walrus.protocol",
+                    "io.walrus.report",
                     "io.walrus.cli",
                     "io.walrus.metadata",
                     "io.walrus.node",

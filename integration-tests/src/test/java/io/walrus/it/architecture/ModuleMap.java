@@ -46,34 +46,35 @@ final class ModuleMap {
 
             text                    :
             protocol                :
-            client                  : protocol text
-            client.bus              : client protocol
-            client.micrometer       : client protocol
+            report                  : protocol
+            client                  : protocol report text
+            client.bus              : client protocol report
+            client.micrometer       : client protocol report
             cli                     :
-            cli.load                : client protocol
-            cli.output              : cli client protocol text
-            cli.input               : cli.output protocol text
-            cli.connection          : cli cli.input cli.output client protocol text
-            cli.command             : cli cli.connection cli.input cli.output client protocol text
-            cli.backup              : cli cli.command cli.connection cli.input cli.output client protocol text
-            cli.cursor              : cli.command cli.connection cli.output client protocol
-            cli.group               : cli.command cli.connection cli.input cli.output client protocol
-            cli.transaction         : cli cli.command cli.connection cli.output protocol text
-            cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol text
-            cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client protocol
-            cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol text
-            cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client protocol
-            cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client protocol text
-            cli.fastpath            : cli.connection cli.entry cli.output cli.retention client protocol
-            cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol text
+            cli.load                : client protocol report
+            cli.output              : cli client protocol report text
+            cli.input               : cli.output protocol report text
+            cli.connection          : cli cli.input cli.output client protocol report text
+            cli.command             : cli cli.connection cli.input cli.output client protocol report text
+            cli.backup              : cli cli.command cli.connection cli.input cli.output client protocol report text
+            cli.cursor              : cli.command cli.connection cli.output client protocol report
+            cli.group               : cli.command cli.connection cli.input cli.output client protocol report
+            cli.transaction         : cli cli.command cli.connection cli.output protocol report text
+            cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol report text
+            cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client protocol report
+            cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report text
+            cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report
+            cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report text
+            cli.fastpath            : cli.connection cli.entry cli.output cli.retention client protocol report
+            cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol report text
             cli.ClassArchiveTraining : cli.connection cli.fastpath client
-            cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol text
+            cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol report text
             cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction cli.transfer text
 
             node.security.tls       : text
             node.security.access    : protocol text
-            node.task               : protocol text wal.time
-            node.command.demo       : client protocol
+            node.task               : protocol report text wal.time
+            node.command.demo       : client protocol report
             node.task.logging       : node.task text
             node.assembly.options   : metadata text wal
             node.assembly.directory : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
@@ -85,51 +86,51 @@ final class ModuleMap {
             node.storage.write      : metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.read       : metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.write protocol wal
             node.storage            : metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.read node.storage.write node.task protocol wal
-            node.routing.peer       : client metadata metadata.raft.transport node.task protocol
-            node.segment            : metadata metadata.lease node.storage.* node.task protocol wal
-            node.operation.upgrade  : metadata node.segment node.task protocol
-            node.operation.wait     : metadata node.routing.peer node.task protocol
+            node.routing.peer       : client metadata metadata.raft.transport node.task protocol report
+            node.segment            : metadata metadata.lease node.storage.* node.task protocol report wal
+            node.operation.upgrade  : metadata node.segment node.task protocol report
+            node.operation.wait     : metadata node.routing.peer node.task protocol report
             node                    : metadata metadata.raft metadata.raft.classpath node.assembly.options node.task.logging wal
             node.junit              : client node
-            node.operation.read     : metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol
-            node.segment.replica    : metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol wal
-            node.segment.retention  : metadata metadata.lease node.operation.read node.routing.peer node.segment node.storage.* node.task protocol
-            node.segment.compaction : metadata metadata.lease node.operation.read node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol
-            node.operation.topic    : metadata node.operation.upgrade node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol text
-            node.operation.transaction.participant : metadata node.segment node.storage.* node.task protocol
-            node.operation.append   : metadata metadata.lease node.operation.read node.operation.transaction.participant node.operation.upgrade node.operation.wait node.routing.peer node.segment node.storage.* node.task protocol
-            node.operation.cursor   : metadata node.operation.coordinator node.operation.read node.operation.topic node.operation.upgrade node.plane node.routing node.segment node.segment.replica node.storage.* node.task protocol
-            node.operation.backup   : metadata metadata.lease node.operation.append node.operation.cursor node.operation.read node.operation.upgrade node.routing.peer node.segment node.segment.replica node.storage.* node.task protocol
-            node.operation.coordinator : metadata metadata.lease node.operation.append node.operation.read node.operation.topic node.segment node.storage.* node.task protocol
-            node.operation.kafkagroup : metadata node.operation.coordinator node.operation.transaction.participant node.operation.upgrade node.segment node.storage.* protocol
-            node.operation.group    : client metadata node.operation.append node.operation.coordinator node.operation.read node.operation.topic node.operation.transaction.participant node.segment node.storage.* node.task protocol
-            node.plane              : client metadata node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.segment node.storage.* node.task protocol
-            node.routing            : client metadata metadata.lease node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.wait node.plane node.routing.peer node.segment node.storage.* node.task protocol
-            node.operation.transaction : client metadata node.operation.coordinator node.operation.topic node.operation.transaction.participant node.plane node.routing node.segment node.storage.* node.task protocol
+            node.operation.read     : metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report
+            node.segment.replica    : metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report wal
+            node.segment.retention  : metadata metadata.lease node.operation.read node.routing.peer node.segment node.storage.* node.task protocol report
+            node.segment.compaction : metadata metadata.lease node.operation.read node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report
+            node.operation.topic    : metadata node.operation.upgrade node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report text
+            node.operation.transaction.participant : metadata node.segment node.storage.* node.task protocol report
+            node.operation.append   : metadata metadata.lease node.operation.read node.operation.transaction.participant node.operation.upgrade node.operation.wait node.routing.peer node.segment node.storage.* node.task protocol report
+            node.operation.cursor   : metadata node.operation.coordinator node.operation.read node.operation.topic node.operation.upgrade node.plane node.routing node.segment node.segment.replica node.storage.* node.task protocol report
+            node.operation.backup   : metadata metadata.lease node.operation.append node.operation.cursor node.operation.read node.operation.upgrade node.routing.peer node.segment node.segment.replica node.storage.* node.task protocol report
+            node.operation.coordinator : metadata metadata.lease node.operation.append node.operation.read node.operation.topic node.segment node.storage.* node.task protocol report
+            node.operation.kafkagroup : metadata node.operation.coordinator node.operation.transaction.participant node.operation.upgrade node.segment node.storage.* protocol report
+            node.operation.group    : client metadata node.operation.append node.operation.coordinator node.operation.read node.operation.topic node.operation.transaction.participant node.segment node.storage.* node.task protocol report
+            node.plane              : client metadata node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.segment node.storage.* node.task protocol report
+            node.routing            : client metadata metadata.lease node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.wait node.plane node.routing.peer node.segment node.storage.* node.task protocol report
+            node.operation.transaction : client metadata node.operation.coordinator node.operation.topic node.operation.transaction.participant node.plane node.routing node.segment node.storage.* node.task protocol report
             node.assembly.maintenance : metadata node.operation.append node.operation.coordinator node.operation.cursor node.operation.group node.operation.transaction.participant node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task
-            node.adapter.verb       : client metadata metadata.lease node.assembly.maintenance node.operation.append node.operation.backup node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol
-            node.assembly.data      : metadata metadata.lease node.adapter.verb node.assembly.maintenance node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task protocol
-            node.assembly.membership : metadata metadata.lease metadata.raft node.adapter.verb node.assembly.data node.operation.upgrade node.segment protocol
-            node.observe            : client metadata metadata.raft node.operation.read protocol text wal
-            node.observe.health     : client metadata metadata.raft node.assembly.data node.observe node.operation.coordinator node.plane node.segment.compaction node.storage.* node.task protocol text wal
-            node.observe.status     : client metadata metadata.raft node.assembly.data node.observe node.observe.health node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.routing.peer node.segment.compaction node.segment.retention node.storage.* node.task protocol text wal
-            node.observe.event      : client metadata metadata.raft node.observe protocol text wal
-            node.observe.metrics    : client metadata metadata.raft node.observe.event node.observe.health node.observe.status node.operation.group node.operation.transaction node.segment.compaction node.storage.* node.task protocol text wal
-            node.observe.report     : client metadata metadata.raft node.observe node.observe.health node.observe.status node.storage.* node.task protocol text wal
-            node.observe.page       : client metadata metadata.raft node.observe node.observe.event node.observe.health node.observe.metrics node.observe.report node.observe.status node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.operation.transaction.participant node.plane node.segment node.storage.* node.task protocol text wal
+            node.adapter.verb       : client metadata metadata.lease node.assembly.maintenance node.operation.append node.operation.backup node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report
+            node.assembly.data      : metadata metadata.lease node.adapter.verb node.assembly.maintenance node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task protocol report
+            node.assembly.membership : metadata metadata.lease metadata.raft node.adapter.verb node.assembly.data node.operation.upgrade node.segment protocol report
+            node.observe            : client metadata metadata.raft node.operation.read protocol report text wal
+            node.observe.health     : client metadata metadata.raft node.assembly.data node.observe node.operation.coordinator node.plane node.segment.compaction node.storage.* node.task protocol report text wal
+            node.observe.status     : client metadata metadata.raft node.assembly.data node.observe node.observe.health node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.routing.peer node.segment.compaction node.segment.retention node.storage.* node.task protocol report text wal
+            node.observe.event      : client metadata metadata.raft node.observe protocol report text wal
+            node.observe.metrics    : client metadata metadata.raft node.observe.event node.observe.health node.observe.status node.operation.group node.operation.transaction node.segment.compaction node.storage.* node.task protocol report text wal
+            node.observe.report     : client metadata metadata.raft node.observe node.observe.health node.observe.status node.storage.* node.task protocol report text wal
+            node.observe.page       : client metadata metadata.raft node.observe node.observe.event node.observe.health node.observe.metrics node.observe.report node.observe.status node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.operation.transaction.participant node.plane node.segment node.storage.* node.task protocol report text wal
             node.command.doctor     : node.observe.* node.storage.* text wal
-            node.adapter.console    : metadata node.observe.* node.operation.transaction.participant node.plane node.security.access node.segment node.storage.* node.task protocol
-            node.adapter.tcp        : client metadata node.adapter.verb node.assembly.membership node.observe.* node.operation.append node.plane node.routing.peer node.security.access node.segment node.storage.* node.task protocol
+            node.adapter.console    : metadata node.observe.* node.operation.transaction.participant node.plane node.security.access node.segment node.storage.* node.task protocol report
+            node.adapter.tcp        : client metadata node.adapter.verb node.assembly.membership node.observe.* node.operation.append node.plane node.routing.peer node.security.access node.segment node.storage.* node.task protocol report
             node.adapter.spi        : metadata metadata.lease metadata.raft node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task
-            node.adapter.kafka.api  : metadata metadata.lease metadata.raft node.adapter.spi node.assembly.data node.operation.transaction node.plane node.storage.* node.task protocol
-            node.adapter.kafka.data : client metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.append node.operation.read node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.segment node.storage.* node.task protocol
-            node.adapter.kafka.group : metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.coordinator node.operation.kafkagroup node.operation.topic node.operation.transaction node.operation.wait node.plane node.segment node.storage.* node.task protocol
-            node.adapter.kafka.transaction : metadata node.adapter.kafka.api node.adapter.kafka.group node.operation.transaction node.segment node.storage.* node.task protocol
-            node.adapter.kafka.admin : client metadata metadata.raft node.adapter.kafka.api node.adapter.kafka.group node.adapter.spi node.adapter.tcp node.assembly.data node.operation.topic node.operation.upgrade node.plane node.segment node.segment.retention node.storage.* node.task protocol
+            node.adapter.kafka.api  : metadata metadata.lease metadata.raft node.adapter.spi node.assembly.data node.operation.transaction node.plane node.storage.* node.task protocol report
+            node.adapter.kafka.data : client metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.append node.operation.read node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.segment node.storage.* node.task protocol report
+            node.adapter.kafka.group : metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.coordinator node.operation.kafkagroup node.operation.topic node.operation.transaction node.operation.wait node.plane node.segment node.storage.* node.task protocol report
+            node.adapter.kafka.transaction : metadata node.adapter.kafka.api node.adapter.kafka.group node.operation.transaction node.segment node.storage.* node.task protocol report
+            node.adapter.kafka.admin : client metadata metadata.raft node.adapter.kafka.api node.adapter.kafka.group node.adapter.spi node.adapter.tcp node.assembly.data node.operation.topic node.operation.upgrade node.plane node.segment node.segment.retention node.storage.* node.task protocol report
             node.security           : node node.observe.* node.security.access node.security.tls text
             node.adapter.kafka      : metadata metadata.lease node.adapter.kafka.admin node.adapter.kafka.api node.adapter.kafka.data node.adapter.kafka.group node.adapter.kafka.transaction node.adapter.spi node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task text
-            node.command            : cli metadata metadata.codec metadata.raft node node.adapter.spi node.assembly.directory node.assembly.options node.command.demo node.command.doctor node.observe.* node.security.access node.storage.* node.task node.task.logging protocol text wal wal.tool
-            node.assembly           : metadata metadata.lease metadata.raft metadata.raft.classpath node node.adapter.console node.adapter.spi node.adapter.tcp node.adapter.verb node.assembly.data node.assembly.directory node.assembly.maintenance node.assembly.membership node.assembly.options node.observe.* node.operation.group node.operation.kafkagroup node.operation.transaction node.operation.upgrade node.plane node.routing node.routing.peer node.security node.security.access node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task protocol text wal
+            node.command            : cli metadata metadata.codec metadata.raft node node.adapter.spi node.assembly.directory node.assembly.options node.command.demo node.command.doctor node.observe.* node.security.access node.storage.* node.task node.task.logging protocol report text wal wal.tool
+            node.assembly           : metadata metadata.lease metadata.raft metadata.raft.classpath node node.adapter.console node.adapter.spi node.adapter.tcp node.adapter.verb node.assembly.data node.assembly.directory node.assembly.maintenance node.assembly.membership node.assembly.options node.observe.* node.operation.group node.operation.kafkagroup node.operation.transaction node.operation.upgrade node.plane node.routing node.routing.peer node.security node.security.access node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task protocol report text wal
             node.LocalCluster       : node.assembly
             node.NodeMeters         : node.assembly node.observe.*
             node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.adapter.tcp node.assembly node.observe.* node.storage.* node.task wal

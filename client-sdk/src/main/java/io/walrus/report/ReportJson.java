@@ -1,0 +1,200 @@
+package io.walrus.report;
+
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts a report between its record and its JSON, without Jackson Databind, on which the client
+ * does not depend.
+ *
+ * <p>Each component is a key in snake case, and an empty {@link Optional} has no key. Nodes of
+ * other releases send other keys, so unknown ones are ignored, and a missing one is read as zero,
+ * false or empty. A component can be a number, a boolean, a string, a record, a list, or a map with
+ * strings or integers as keys.
+ */
+public final class ReportJson {
+
+    /** Marks a record whose keys are in camel case. */
+    public interface CamelCase {}
+
+    /** Marks a record whose keys belong to the object of the record that has it as a component. */
+    public interface Inline {}
+
+    private record Field(String key, Method accessor, Type type) {}
+
+    private record Shape(Constructor<?> constructor, List<Field> fields) {}
+
+    private static final ClassValue<Shape> SHAPES =
+            new ClassValue<>() {
+                @Override
+                protected Shape computeValue(Class<?> type) {
+                    return shapeOf(type);
+                }
+            };
+
+    private ReportJson() {}
+
+    /** Returns the JSON of a report, with the keys in the order of the components. */
+    public static JsonObject write(Record report) {
+        var json = new JsonObject();
+        for (Field field : SHAPES.get(report.getClass()).fields()) {
+            Object value;
+            try {
+                value = field.accessor().invoke(report);
+            } catch (ReflectiveOperationException failure) {
+                throw new IllegalStateException("cannot call " + field.accessor(), failure);
+            }
+            if (value instanceof Optional<?> optional) {
+                if (optional.isEmpty()) {
+                    continue;
+                }
+                value = optional.get();
+            }
+            if (value instanceof Inline) {
+                json.mergeIn(write((Record) value));
+            } else {
+                json.put(field.key(), toJson(value));
+            }
+        }
+        return json;
+    }
+
+    /**
+     * Reads a report.
+     *
+     * @throws DecodeException if a value does not fit its component
+     */
+    public static <R extends Record> R read(JsonObject json, Class<R> type) {
+        Shape shape = SHAPES.get(type);
+        var values = new ArrayList<@Nullable Object>();
+        for (Field field : shape.fields()) {
+            boolean isInline = Inline.class.isAssignableFrom(field.accessor().getReturnType());
+            Object value = isInline ? json : json.getValue(field.key());
+            try {
+                values.add(fromJson(value, field.type()));
+            } catch (ClassCastException | NumberFormatException mismatch) {
+                throw new DecodeException(
+                        "expected a value of type %s for '%s' in a %s, got %s"
+                                .formatted(
+                                        field.accessor().getReturnType().getSimpleName(),
+                                        field.key(),
+                                        type.getSimpleName(),
+                                        value),
+                        mismatch);
+            }
+        }
+        try {
+            return type.cast(shape.constructor().newInstance(values.toArray()));
+        } catch (ReflectiveOperationException failure) {
+            throw new DecodeException(
+                    "invalid " + type.getSimpleName() + ": " + failure.getCause(), failure);
+        }
+    }
+
+    private static @Nullable Object toJson(@Nullable Object value) {
+        if (value instanceof Record report) {
+            return write(report);
+        }
+        if (value instanceof Collection<?> items) {
+            var array = new JsonArray();
+            for (Object item : items) {
+                array.add(toJson(item));
+            }
+            return array;
+        }
+        if (value instanceof Map<?, ?> map) {
+            var json = new JsonObject();
+            for (Map.Entry<?, ?> entry : map.entrySet()) {
+                json.put(entry.getKey().toString(), toJson(entry.getValue()));
+            }
+            return json;
+        }
+        return value;
+    }
+
+    private static @Nullable Object fromJson(@Nullable Object value, Type type) {
+        if (type instanceof ParameterizedType container) {
+            return containerOf(value, container.getRawType(), container.getActualTypeArguments());
+        }
+        var kind = (Class<?>) type;
+        if (kind.isRecord()) {
+            return read(
+                    value == null ? new JsonObject() : (JsonObject) value,
+                    kind.asSubclass(Record.class));
+        }
+        if (value == null && !kind.isPrimitive()) {
+            return kind == String.class ? "" : null;
+        }
+        Object given = Objects.requireNonNullElse(value, kind == boolean.class ? false : 0);
+        return switch (kind.getSimpleName()) {
+            case "int", "Integer" -> (Object) ((Number) given).intValue();
+            case "long", "Long" -> (Object) ((Number) given).longValue();
+            case "double", "Double" -> (Object) ((Number) given).doubleValue();
+            case "boolean" -> (Boolean) given;
+            default -> kind.cast(given);
+        };
+    }
+
+    private static Object containerOf(@Nullable Object value, Type kind, Type[] contents) {
+        if (kind.equals(Optional.class)) {
+            return Optional.ofNullable(value == null ? null : fromJson(value, contents[0]));
+        }
+        if (kind.equals(List.class)) {
+            var items = new ArrayList<@Nullable Object>();
+            for (Object item : value == null ? new JsonArray() : (JsonArray) value) {
+                items.add(fromJson(item, contents[0]));
+            }
+            return Collections.unmodifiableList(items);
+        }
+        var map = new LinkedHashMap<Object, @Nullable Object>();
+        for (Map.Entry<String, Object> entry :
+                value == null ? new JsonObject() : (JsonObject) value) {
+            map.put(
+                    contents[0].equals(Integer.class)
+                            ? Integer.valueOf(entry.getKey())
+                            : entry.getKey(),
+                    fromJson(entry.getValue(), contents[1]));
+        }
+        return Collections.unmodifiableMap(map);
+    }
+
+    private static Shape shapeOf(Class<?> type) {
+        var fields = new ArrayList<Field>();
+        var parameters = new ArrayList<Class<?>>();
+        for (RecordComponent component : type.getRecordComponents()) {
+            String name = component.getName();
+            String key =
+                    CamelCase.class.isAssignableFrom(type)
+                            ? name
+                            : name.replaceAll("[A-Z]", "_$0").toLowerCase(Locale.ROOT);
+            Method accessor = component.getAccessor();
+            accessor.setAccessible(true);
+            fields.add(new Field(key, accessor, component.getGenericType()));
+            parameters.add(component.getType());
+        }
+        try {
+            Constructor<?> constructor =
+                    type.getDeclaredConstructor(parameters.toArray(new Class<?>[0]));
+            constructor.setAccessible(true);
+            return new Shape(constructor, fields);
+        } catch (NoSuchMethodException impossible) {
+            throw new IllegalStateException(type + " has no canonical constructor", impossible);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.walrus.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+final class ReportJsonTest {
+    record Disk(long freeBytes, boolean full) implements ReportJson.CamelCase {}
+
+    record Place(String zoneName) implements ReportJson.Inline {}
+
+    record Node(
+            int nodeId,
+            Place place,
+            Optional<Long> lag,
+            @Nullable Integer leader,
+            Map<Integer, List<Disk>> disks) {}
+
+    @Test
+    void reportKeepsItsKeysAndTheirOrder() {
+        var node =
+                new Node(
+                        1,
+                        new Place("a"),
+                        Optional.of(5L),
+                        2,
+                        Map.of(7, List.of(new Disk(Long.MAX_VALUE, true))));
+        String json =
+                """
+                {"node_id":1,"zone_name":"a","lag":5,"leader":2,\
+                "disks":{"7":[{"freeBytes":9223372036854775807,"full":true}]}}""";
+
+        assertThat(ReportJson.write(node).encode()).isEqualTo(json);
+        assertThat(ReportJson.read(new JsonObject(json), Node.class)).isEqualTo(node);
+    }
+
+    @Test
+    void reportOfAnotherReleaseIsRead() {
+        Node node = ReportJson.read(JsonObject.of("added_later", 1), Node.class);
+
+        assertThat(ReportJson.write(node).encode())
+                .isEqualTo("{\"node_id\":0,\"zone_name\":\"\",\"leader\":null,\"disks\":{}}");
+    }
+
+    @Test
+    void valueOfAnotherTypeIsNamed() {
+        assertThatThrownBy(() -> ReportJson.read(JsonObject.of("node_id", "one"), Node.class))
+                .isInstanceOf(DecodeException.class)
+                .hasMessage("expected a value of type int for 'node_id' in a Node, got one");
+    }
+}
