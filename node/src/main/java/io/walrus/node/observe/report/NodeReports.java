@@ -9,10 +9,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentPart;
-import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.health.NodeCondition;
@@ -20,9 +17,8 @@ import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.TopicCensus;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.TopicName;
+import io.walrus.report.ReportJson;
 import java.util.List;
-import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -100,110 +96,8 @@ public final class NodeReports {
     public Optional<String> state(String name) {
         ClusterMetadata now = view.get();
         return now.topic(Partition.of(name).storedName())
-                .map(
-                        known -> {
-                            ObjectNode state = stateOf(now, known).put("topic", name);
-                            if (known.partitions() > 1 && !TopicName.hasPartition(name)) {
-                                ArrayNode all = state.putArray("partition_states");
-                                now.partitionsOf(name)
-                                        .forEach(
-                                                partition ->
-                                                        summarize(all.addObject(), now, partition));
-                            }
-                            return text(state);
-                        });
-    }
-
-    private static void summarize(ObjectNode state, ClusterMetadata now, TopicMetadata partition) {
-        state.put("partition", partition.partition());
-        state.put("topic_id", partition.id());
-        state.put("leader_node", partition.lastSegment().leaderNode());
-        state.put("current_segment", partition.lastSegment().number());
-        state.put("start_offset", partition.startOffset());
-        state.put("last_sealed_entry_offset", partition.sealedEndOffset());
-        addMissing(state, now, partition);
-    }
-
-    private static void addMissing(ObjectNode state, ClusterMetadata now, TopicMetadata topic) {
-        ArrayNode lost = state.putArray("missing_segments");
-        topic.segments().stream()
-                .filter(segment -> segment.isLost(now))
-                .forEach(segment -> lost.add(segment.number()));
-        ArrayNode givenUp = state.putArray("given_up_segments");
-        topic.segments().stream()
-                .filter(SegmentMetadata::isGivenUp)
-                .forEach(segment -> givenUp.add(segment.number()));
-    }
-
-    private ObjectNode stateOf(ClusterMetadata now, TopicMetadata topic) {
-        SegmentMetadata last = topic.lastSegment();
-        ObjectNode state = JsonNodeFactory.instance.objectNode();
-        state.put("topic", topic.name());
-        state.put("topic_id", topic.id());
-        state.put("current_segment", last.number());
-        state.put("leader_node", last.leaderNode());
-        state.put("last_sealed_entry_offset", topic.sealedEndOffset());
-        countOfOpen(topic).ifPresent(count -> state.put("open_segment_entries", count));
-        ObjectNode sealed = state.putObject("sealed_segments");
-        // Clients compute with places, which still refer to the segments before any merge.
-        for (SegmentPart part : topic.partsBetween(1, Integer.MAX_VALUE)) {
-            part.count().ifPresent(count -> sealed.put(Integer.toString(part.number()), count));
-        }
-        addCompacted(state, topic);
-        topic.transactions().ifPresent(used -> state.put("has_markers", true));
-        ObjectNode leaders = state.putObject("segment_leaders");
-        topic.segmentLeaders().forEach((number, node) -> leaders.put(number.toString(), node));
-        ObjectNode states = state.putObject("segment_states");
-        topic.segments()
-                .forEach(
-                        segment ->
-                                states.put(
-                                        Integer.toString(segment.number()),
-                                        segment.state().name().toLowerCase(Locale.ROOT)));
-        ObjectNode sealing = state.putObject("sealing_segments");
-        topic.segments().stream()
-                .filter(segment -> segment.state() == SegmentState.SEALING && !segment.isLost(now))
-                .forEach(
-                        segment ->
-                                sealing.put(
-                                        Integer.toString(segment.number()), segment.leaderNode()));
-        addMissing(state, now, topic);
-        state.put("epoch", topic.epoch());
-        state.put("reads", topic.reads().word());
-        replicas.addTo(state, now, topic);
-        RetentionReport.addTo(state, now, topic);
-        state.put("partitions", topic.partitions());
-        state.put("partition", topic.partition());
-        state.put("start_offset", topic.startOffset());
-        state.putObject("start_place")
-                .put("segment", topic.beginning().segment())
-                .put("offset", topic.beginning().offset());
-        topic.settings().forEach(state.putObject("settings")::put);
-        state.put(
-                "compression", TopicSettings.isCompressionEnabled(topic.settings()) ? "on" : "off");
-        if (TopicSettings.isCompacted(topic.settings())) {
-            state.put(
-                    "compaction",
-                    TopicSettings.awaitsOptIn(topic.settings()) ? "awaits_opt_in" : "on");
-        }
-        return state;
-    }
-
-    private static void addCompacted(ObjectNode state, TopicMetadata topic) {
-        for (SegmentMetadata segment : topic.segments()) {
-            if (segment.compacted().isPresent()) {
-                state.withObjectProperty("compacted_segments")
-                        .putObject(Integer.toString(segment.number()))
-                        .put("start_offset", segment.baseOffset().orElseThrow())
-                        .put("end_offset", segment.endOffset().orElseThrow())
-                        .put("records", segment.records())
-                        .put("tombstones", segment.compacted().get().tombstones());
-            }
-        }
-    }
-
-    private OptionalLong countOfOpen(TopicMetadata topic) {
-        return topic.openSegment().map(open -> counts.of(topic, open)).orElse(OptionalLong.empty());
+                .map(topic -> new StateReport(now, topic).build(name, counts, status))
+                .map(state -> ReportJson.write(state).encode());
     }
 
     /** How the cluster stands, as this node knows it. */

@@ -3,10 +3,6 @@ package io.walrus.node.observe.report;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.observe.status.LiveReplicas;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.PlacementWarnings;
 import io.walrus.node.observe.status.ReplicaCounts;
@@ -27,22 +23,6 @@ public final class ReplicaReports {
 
     public ReplicaReports(NodeStatus status) {
         this.status = status;
-    }
-
-    /** Adds to STATE who has the topic's segments, and how many replicas they lack. */
-    void addTo(ObjectNode state, ClusterMetadata view, TopicMetadata topic) {
-        var live = new LiveReplicas(view, status);
-        state.put("replicas_wanted", view.replicasOf(topic));
-        ObjectNode replicas = state.putObject("replicas");
-        ObjectNode missing = state.putObject("missing_replicas");
-        for (SegmentMetadata segment : topic.segments()) {
-            String number = Integer.toString(segment.number());
-            segment.holders(view).stream().sorted().forEach(replicas.putArray(number)::add);
-            int lacks = live.missing(topic, segment);
-            if (lacks > 0) {
-                missing.put(number, lacks);
-            }
-        }
     }
 
     /** How the replicas of the whole cluster stand, for METRICS. */

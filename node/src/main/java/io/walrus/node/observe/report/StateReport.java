@@ -1,0 +1,136 @@
+package io.walrus.node.observe.report;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.observe.status.LiveReplicas;
+import io.walrus.node.observe.status.NodeStatus;
+import io.walrus.protocol.TopicName;
+import io.walrus.report.TopicState;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Builds the reply to STATE from the metadata of one partition. */
+record StateReport(ClusterMetadata view, TopicMetadata topic) {
+
+    /** The name is the one that the client asked for, which may stand for the whole topic. */
+    TopicState build(String name, NodeReports.OpenCounts counts, NodeStatus status) {
+        var live = new LiveReplicas(view, status);
+        return new TopicState(
+                name,
+                topic.id(),
+                topic.lastSegment().number(),
+                topic.lastSegment().leaderNode(),
+                topic.sealedEndOffset(),
+                topic.openSegment()
+                        .flatMap(open -> counts.of(topic, open).stream().boxed().findAny()),
+                sealedCounts(),
+                Optional.of(bySegment(one -> one.compacted().isPresent(), StateReport::compacted))
+                        .filter(all -> !all.isEmpty()),
+                topic.transactions().map(used -> true),
+                topic.segmentLeaders(),
+                bySegment(one -> true, one -> one.state().name().toLowerCase(Locale.ROOT)),
+                bySegment(
+                        one -> one.state() == SegmentState.SEALING && !one.isLost(view),
+                        SegmentMetadata::leaderNode),
+                numbers(one -> one.isLost(view)),
+                numbers(SegmentMetadata::isGivenUp),
+                topic.epoch(),
+                topic.reads().word(),
+                view.replicasOf(topic),
+                bySegment(one -> true, one -> one.holders(view).stream().sorted().toList()),
+                missingReplicas(live),
+                view.retentionOf(topic).word(),
+                view.limitsApplyTo(topic) ? "cluster" : "topic",
+                topic.firstSegment().number(),
+                Optional.of(topic.removedHoles()).filter(holes -> holes > 0),
+                removedCounts(),
+                topic.partitions(),
+                topic.partition(),
+                topic.startOffset(),
+                new TopicState.Start(topic.beginning().segment(), topic.beginning().offset()),
+                topic.settings(),
+                TopicSettings.isCompressionEnabled(topic.settings()) ? "on" : "off",
+                Optional.of(topic.settings())
+                        .filter(TopicSettings::isCompacted)
+                        .map(
+                                settings ->
+                                        TopicSettings.awaitsOptIn(settings)
+                                                ? "awaits_opt_in"
+                                                : "on"),
+                topic.partitions() > 1 && !TopicName.hasPartition(name)
+                        ? Optional.of(summaries(name))
+                        : Optional.empty());
+    }
+
+    private List<TopicState.Summary> summaries(String name) {
+        return view.partitionsOf(name).stream()
+                .map(partition -> new StateReport(view, partition).summary())
+                .toList();
+    }
+
+    private TopicState.Summary summary() {
+        return new TopicState.Summary(
+                topic.partition(),
+                topic.id(),
+                topic.lastSegment().leaderNode(),
+                topic.lastSegment().number(),
+                topic.startOffset(),
+                topic.sealedEndOffset(),
+                numbers(one -> one.isLost(view)),
+                numbers(SegmentMetadata::isGivenUp));
+    }
+
+    /** Clients compute with places, which still refer to the segments before any merge. */
+    private Map<Integer, Long> sealedCounts() {
+        var counts = new LinkedHashMap<Integer, Long>();
+        for (SegmentPart part : topic.partsBetween(1, Integer.MAX_VALUE)) {
+            part.count().ifPresent(count -> counts.put(part.number(), count));
+        }
+        return counts;
+    }
+
+    private Map<Integer, Long> removedCounts() {
+        var counts = new LinkedHashMap<Integer, Long>();
+        int first = topic.firstSegment().number();
+        for (int number = first - topic.removedCounts().size(); number < first; number++) {
+            counts.put(number, topic.removedCount(number).orElseThrow());
+        }
+        return counts;
+    }
+
+    private Map<Integer, Integer> missingReplicas(LiveReplicas live) {
+        Map<Integer, Integer> missing = bySegment(one -> true, one -> live.missing(topic, one));
+        missing.values().removeIf(count -> count <= 0);
+        return missing;
+    }
+
+    private static TopicState.Compacted compacted(SegmentMetadata segment) {
+        return new TopicState.Compacted(
+                segment.baseOffset().orElseThrow(),
+                segment.endOffset().orElseThrow(),
+                segment.records(),
+                segment.compacted().orElseThrow().tombstones());
+    }
+
+    private List<Integer> numbers(Predicate<SegmentMetadata> filter) {
+        return topic.segments().stream().filter(filter).map(SegmentMetadata::number).toList();
+    }
+
+    private <V> Map<Integer, V> bySegment(
+            Predicate<SegmentMetadata> filter, Function<SegmentMetadata, V> value) {
+        var values = new LinkedHashMap<Integer, V>();
+        topic.segments().stream()
+                .filter(filter)
+                .forEach(one -> values.put(one.number(), value.apply(one)));
+        return values;
+    }
+}
