@@ -1,0 +1,77 @@
+package io.walrus.node.task;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Joins stages, and ends their chains. {@link ConcurrencyLimit} runs a few at a time. */
+public final class Stages {
+
+    private static final System.Logger LOG = System.getLogger(Stages.class.getName());
+
+    private Stages() {}
+
+    /** Starts a step for each item at once, and completes like {@link #all}. */
+    public static <T, R> CompletionStage<List<R>> each(
+            Collection<T> items, Function<T, ? extends CompletionStage<? extends R>> step) {
+        return all(items.stream().map(step).toList());
+    }
+
+    /** Waits for all stages, even if one fails, and returns their results in the same order. */
+    public static <T> CompletionStage<List<T>> all(
+            Collection<? extends CompletionStage<? extends T>> stages) {
+        List<CompletableFuture<? extends T>> futures =
+                stages.stream()
+                        .<CompletableFuture<? extends T>>map(CompletionStage::toCompletableFuture)
+                        .toList();
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> futures.stream().<T>map(CompletableFuture::join).toList());
+    }
+
+    /** Like {@link #all}, but fails as soon as one stage does. */
+    public static <T> CompletionStage<List<T>> allFailFast(
+            Collection<? extends CompletionStage<? extends T>> stages) {
+        var result = new CompletableFuture<List<T>>();
+        stages.forEach(stage -> onComplete(stage, value -> {}, result::completeExceptionally));
+        Stages.<T>all(stages).thenAccept(result::complete);
+        return result;
+    }
+
+    /** Completes the target with the outcome of a stage. */
+    public static <T> void relay(CompletionStage<T> stage, CompletableFuture<T> target) {
+        onComplete(stage, target::complete, target::completeExceptionally);
+    }
+
+    /** Like {@link #onComplete}, and ignores a failure. */
+    public static <T> void onSuccess(CompletionStage<T> stage, Consumer<? super T> succeeded) {
+        onComplete(stage, succeeded, OutOfMemory::check);
+    }
+
+    /**
+     * Ends a chain. Unlike {@code whenComplete}, this unwraps the failure, and reports an exception
+     * that a callback throws.
+     */
+    public static <T> void onComplete(
+            CompletionStage<T> stage, Consumer<? super T> succeeded, Consumer<Throwable> failed) {
+        stage.handle(
+                (value, failure) -> {
+                    try {
+                        if (failure == null) {
+                            succeeded.accept(value);
+                        } else {
+                            failed.accept(Failures.causeOf(failure));
+                        }
+                    } catch (RuntimeException | Error thrown) {
+                        OutOfMemory.check(thrown);
+                        LOG.log(
+                                System.Logger.Level.ERROR,
+                                "unhandled exception in a callback",
+                                thrown);
+                    }
+                    return null;
+                });
+    }
+}
