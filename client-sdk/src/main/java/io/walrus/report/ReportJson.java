@@ -3,12 +3,17 @@ package io.walrus.report;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -17,16 +22,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Converts a report between its record and its JSON, without Jackson Databind, on which the client
  * does not depend.
  *
- * <p>Each component is a key in snake case, and an empty {@link Optional} has no key. Nodes of
- * other releases send other keys, so unknown ones are ignored, and a missing one is read as zero,
- * false or empty. A component can be a number, a boolean, a string, a record, a list, or a map with
- * strings or integers as keys.
+ * <p>Each component is a key in snake case, without a leading {@code is}. An empty {@link Optional}
+ * or {@link OptionalLong} has no key. Nodes of other releases send other keys, so unknown ones are
+ * ignored, and a missing one is read as zero, false or empty, or as null for a boxed number or an
+ * enum. A component can be a number, a boolean, a string, an enum (in lower case), a record, a
+ * list, or a map with strings or integers as keys.
  */
 public final class ReportJson {
 
@@ -36,7 +43,12 @@ public final class ReportJson {
     /** Marks a record whose keys belong to the object of the record that has it as a component. */
     public interface Inline {}
 
-    private record Field(String key, Method accessor, Type type) {}
+    /** Omits a component's key while it has the value that a missing key is read as. */
+    @Retention(RetentionPolicy.RUNTIME)
+    @Target(ElementType.RECORD_COMPONENT)
+    public @interface OmitEmpty {}
+
+    private record Field(String key, Method accessor, Type type, boolean omitsEmpty) {}
 
     private record Shape(Constructor<?> constructor, List<Field> fields) {}
 
@@ -60,11 +72,14 @@ public final class ReportJson {
             } catch (ReflectiveOperationException failure) {
                 throw new IllegalStateException("cannot call " + field.accessor(), failure);
             }
+            if (field.omitsEmpty()
+                    && (value == null || value.equals(fromJson(null, field.type())))) {
+                continue;
+            }
             if (value instanceof Optional<?> optional) {
-                if (optional.isEmpty()) {
-                    continue;
-                }
-                value = optional.get();
+                value = optional.orElseThrow();
+            } else if (value instanceof OptionalLong number) {
+                value = number.orElseThrow();
             }
             if (value instanceof Inline) {
                 json.mergeIn(write((Record) value));
@@ -125,7 +140,7 @@ public final class ReportJson {
             }
             return json;
         }
-        return value;
+        return value instanceof Enum<?> word ? word.name().toLowerCase(Locale.ROOT) : value;
     }
 
     private static @Nullable Object fromJson(@Nullable Object value, Type type) {
@@ -138,8 +153,19 @@ public final class ReportJson {
                     value == null ? new JsonObject() : (JsonObject) value,
                     kind.asSubclass(Record.class));
         }
+        if (kind == OptionalLong.class) {
+            return value == null
+                    ? OptionalLong.empty()
+                    : OptionalLong.of(((Number) value).longValue());
+        }
         if (value == null && !kind.isPrimitive()) {
             return kind == String.class ? "" : null;
+        }
+        if (kind.isEnum()) {
+            return Arrays.stream(kind.getEnumConstants())
+                    .filter(word -> Objects.equals(toJson(word), value))
+                    .findAny()
+                    .orElseThrow(ClassCastException::new);
         }
         Object given = Objects.requireNonNullElse(value, kind == boolean.class ? false : 0);
         return switch (kind.getSimpleName()) {
@@ -179,13 +205,20 @@ public final class ReportJson {
         var parameters = new ArrayList<Class<?>>();
         for (RecordComponent component : type.getRecordComponents()) {
             String name = component.getName();
+            if (name.matches("is[A-Z].*")) {
+                name = Character.toLowerCase(name.charAt(2)) + name.substring(3);
+            }
             String key =
                     CamelCase.class.isAssignableFrom(type)
                             ? name
                             : name.replaceAll("[A-Z]", "_$0").toLowerCase(Locale.ROOT);
             Method accessor = component.getAccessor();
             accessor.setAccessible(true);
-            fields.add(new Field(key, accessor, component.getGenericType()));
+            boolean omitsEmpty =
+                    component.isAnnotationPresent(OmitEmpty.class)
+                            || component.getType() == Optional.class
+                            || component.getType() == OptionalLong.class;
+            fields.add(new Field(key, accessor, component.getGenericType(), omitsEmpty));
             parameters.add(component.getType());
         }
         try {

@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
+import io.walrus.report.ReportJson.OmitEmpty;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ReportJsonTest {
     record Disk(long freeBytes, boolean full) implements ReportJson.CamelCase {}
@@ -54,5 +58,26 @@ final class ReportJsonTest {
         assertThatThrownBy(() -> ReportJson.read(JsonObject.of("node_id", "one"), Node.class))
                 .isInstanceOf(DecodeException.class)
                 .hasMessage("expected a value of type int for 'node_id' in a Node, got one");
+    }
+
+    record Sparse(
+            @OmitEmpty boolean isOpen,
+            @OmitEmpty String zone,
+            @OmitEmpty List<Integer> nodes,
+            @OmitEmpty @Nullable Long lag,
+            OptionalLong end,
+            Thread.State state) {}
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{'state':'new'}",
+                "{'open':true,'zone':'a','nodes':[1],'lag':0,'end':0,'state':'timed_waiting'}"
+            })
+    void emptyValuesCanBeOmitted(String text) {
+        String json = text.replace('\'', '"');
+
+        assertThat(ReportJson.write(ReportJson.read(new JsonObject(json), Sparse.class)).encode())
+                .isEqualTo(json);
     }
 }
