@@ -192,7 +192,7 @@ final class LeaderBalanceSimulationTest {
                                                         Optional.empty(),
                                                         Map.of(),
                                                         assigned))
-                                        .onSuccess(status::complete));
+                                        .thenAccept(status::complete));
         time.runUntil(status::isDone, Node.RPC_MILLIS);
         assertThat(status).isCompletedWithValue(true);
     }

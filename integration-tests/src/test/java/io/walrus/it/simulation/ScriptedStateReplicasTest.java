@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import static io.walrus.it.simulation.Script.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.OffsetsTopic;
@@ -120,7 +121,9 @@ final class ScriptedStateReplicasTest {
     }
 
     private void create(Script script, NewTopic topic) {
-        script.clients.await(script.cluster.serving().get(0).plane().dataPlane().create(topic));
+        script.clients.await(
+                Future.fromCompletionStage(
+                        script.cluster.serving().get(0).plane().dataPlane().create(topic)));
         time.runFor(500);
     }
 

@@ -94,9 +94,18 @@ public final class NodeConsole {
                 status,
                 this::committedOffsets,
                 this::kafkaGroups,
-                partition -> source.plane().compose(plane -> plane.offsets(partition)),
+                partition ->
+                        source.plane()
+                                .compose(
+                                        plane ->
+                                                Future.fromCompletionStage(
+                                                        plane.offsets(partition))),
                 (partition, entries, offset) ->
-                        source.plane().compose(plane -> plane.lag(partition, entries, offset)));
+                        source.plane()
+                                .compose(
+                                        plane ->
+                                                Future.fromCompletionStage(
+                                                        plane.lag(partition, entries, offset))));
     }
 
     /** For STATE and METRICS, which are there without a console too. */

@@ -1,6 +1,5 @@
 package io.walrus.node.plane;
 
-import io.vertx.core.Future;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -18,14 +17,15 @@ import io.walrus.protocol.ReadableEntries;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 
 /**
  * What a node can do with topics and groups, whichever node of the cluster has to do it.
  *
- * <p>Any thread may call, and nothing blocks. A future has no context, so it completes on the
- * thread that produced the result. A call about a partition waits for a leader up to the RPC
- * timeout. {@link io.walrus.node.segment.Refusals#from} turns any failure into a typed refusal.
+ * <p>Any thread may call, and nothing blocks. A stage completes on the thread that produced the
+ * result. A call about a partition waits for a leader up to the RPC timeout. {@link
+ * io.walrus.node.segment.Refusals#from} turns any failure into a typed refusal.
  *
  * <p>A {@link StoredTopic} is one partition. A call never reaches a later partition of the same
  * name, unless the id is 0.
@@ -34,7 +34,7 @@ public interface DataPlane {
 
     /**
      * Appends entries to a partition. The appends of one caller keep their order, also across a
-     * rollover. This is the tuned path, so it reports to a listener instead of a future.
+     * rollover. This is the tuned path, so it reports to a listener instead of a stage.
      *
      * @param partition the stored name of the partition
      * @param listener gets the result of every entry
@@ -45,7 +45,7 @@ public interface DataPlane {
      * Returns the number of a topic's partitions, and asks the cluster if this node does not know
      * the topic. Calls for one topic complete in their order.
      */
-    Future<Integer> partitionCount(String topic);
+    CompletionStage<Integer> partitionCount(String topic);
 
     /** Returns the partition for the next entries that have no key. */
     int nextPartition(String topic, int partitions);
@@ -55,51 +55,54 @@ public interface DataPlane {
      *
      * @param isWanted false once the caller no longer waits, so that nothing is read for it
      */
-    Future<RecordPage> read(
+    CompletionStage<RecordPage> read(
             StoredTopic partition, CursorPosition from, int bytesMax, BooleanSupplier isWanted);
 
     /** Waits until a place has an entry, and returns false if the time runs out first. */
-    Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax);
+    CompletionStage<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax);
 
     /** Returns the topic offsets {@code [start, end)}, as the partition's leader confirms them. */
-    Future<OffsetRange> offsets(StoredTopic partition);
+    CompletionStage<OffsetRange> offsets(StoredTopic partition);
 
     /**
      * Returns the lag at a topic offset without the holes, as far as a limited read finds them.
      * Never fails.
      */
-    Future<Long> lag(TopicMetadata partition, ReadableEntries entries, long topicOffset);
+    CompletionStage<Long> lag(TopicMetadata partition, ReadableEntries entries, long topicOffset);
 
     /** Converts a place into a topic offset. */
-    Future<Long> offsetOf(StoredTopic partition, CursorPosition place);
+    CompletionStage<Long> offsetOf(StoredTopic partition, CursorPosition place);
 
     /** Converts a topic offset into a place. */
-    Future<CursorPosition> locate(StoredTopic partition, long topicOffset);
+    CompletionStage<CursorPosition> locate(StoredTopic partition, long topicOffset);
 
     /** Returns the place of the first entry that was appended at or after a time. */
-    Future<CursorPosition> placeAt(StoredTopic partition, long epochMillis);
+    CompletionStage<CursorPosition> placeAt(StoredTopic partition, long epochMillis);
 
     /** Looks up a record timestamp from an offset on; empty if the segment has no index. */
-    Future<Optional<IndexedTimestamp>> timestampIn(
+    CompletionStage<Optional<IndexedTimestamp>> timestampIn(
             StoredSegment segment, long offset, long epochMillis);
 
     /** Returns the place of the shared cursor. */
-    Future<CursorPosition> sharedCursor(StoredTopic partition);
+    CompletionStage<CursorPosition> sharedCursor(StoredTopic partition);
 
     /** Returns the place of a named cursor. */
-    Future<CursorPosition> namedCursor(StoredTopic partition, String name);
+    CompletionStage<CursorPosition> namedCursor(StoredTopic partition, String name);
+
+    /** Moves a named cursor forward. */
+    CompletionStage<Void> commitCursor(StoredTopic partition, String name, CursorPosition to);
 
     /** Returns the logical and the stored size of one replica. */
-    Future<Usage> usage(StoredTopic partition);
+    CompletionStage<Usage> usage(StoredTopic partition);
 
     /** Removes the entries before a topic offset. */
-    Future<Void> trim(StoredTopic partition, long topicOffset);
+    CompletionStage<Void> trim(StoredTopic partition, long topicOffset);
 
     /** Creates a topic with one partition and the default settings, unless it exists. */
-    Future<Void> register(String topic);
+    CompletionStage<Void> register(String topic);
 
     /** Creates a topic atomically. Returns false, and changes nothing, if it exists. */
-    Future<Boolean> create(NewTopic topic);
+    CompletionStage<Boolean> create(NewTopic topic);
 
     /**
      * Raises the number of a topic's partitions to {@code count}. Fails with {@link
@@ -107,38 +110,39 @@ public interface DataPlane {
      *
      * @param assigned the placement of each new partition, or empty to leave them to the cluster
      */
-    Future<Void> grow(String topic, int count, List<Placement> assigned);
+    CompletionStage<Void> grow(String topic, int count, List<Placement> assigned);
 
     /** Deletes a topic with all its partitions, given its partition 0. */
-    Future<Void> delete(StoredTopic topic);
+    CompletionStage<Void> delete(StoredTopic topic);
 
     /** Returns the names of a partition's groups, including those that it inherits. */
-    Future<List<String>> groups(StoredTopic partition);
+    CompletionStage<List<String>> groups(StoredTopic partition);
 
     /** Returns the state of a group in one partition, from its coordinator. */
-    Future<GroupStatus> group(StoredTopic partition, String group);
+    CompletionStage<GroupStatus> group(StoredTopic partition, String group);
 
     /**
      * Returns the offset that each Kafka group has committed in a partition. Fails unless all
      * coordinators answer.
      */
-    Future<Map<String, Long>> commits(StoredTopic partition);
+    CompletionStage<Map<String, Long>> commits(StoredTopic partition);
 
     /**
      * Likewise, for the groups in one partition of the offsets topic, which have one coordinator.
      */
-    Future<Map<String, Long>> commits(StoredTopic partition, int offsetsPartition);
+    CompletionStage<Map<String, Long>> commits(StoredTopic partition, int offsetsPartition);
 
     /** Lists the Kafka groups in one partition of the offsets topic. */
-    Future<KafkaGroupList> kafkaGroups(StoredTopic offsetsPartition);
+    CompletionStage<KafkaGroupList> kafkaGroups(StoredTopic offsetsPartition);
 
     /** Describes a Kafka group with its members; empty if its coordinator does not know them. */
-    Future<Optional<KafkaGroupStatus>> kafkaGroup(StoredTopic offsetsPartition, String group);
+    CompletionStage<Optional<KafkaGroupStatus>> kafkaGroup(
+            StoredTopic offsetsPartition, String group);
 
     /** Applies any changes to the configs of a Kafka group, and returns the result. */
-    Future<KafkaGroupSettings> kafkaGroupConfigs(
+    CompletionStage<KafkaGroupSettings> kafkaGroupConfigs(
             StoredTopic offsetsPartition, String group, List<StateRecord.Config> changes);
 
     /** Lists the Kafka groups in one partition of the offsets topic that have configs. */
-    Future<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition);
+    CompletionStage<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition);
 }

@@ -23,7 +23,7 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
 
     /** Returns the shared cursor, whichever node keeps it. */
     public CompletionStage<CursorPosition> ofSharedCursor(StoredTopic partition) {
-        return plane.sharedCursor(partition).toCompletionStage();
+        return plane.sharedCursor(partition);
     }
 
     /** Returns the first unfinished entry of each work-queue group. */
@@ -56,8 +56,15 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
 
     private <T> Future<List<T>> eachGroup(TopicMetadata partition, Function<GroupStatus, T> fact) {
         StoredTopic stored = StoredTopic.of(partition);
-        return plane.groups(stored)
-                .map(names -> names.stream().map(name -> plane.group(stored, name).map(fact)))
+        return Future.fromCompletionStage(plane.groups(stored))
+                .map(
+                        names ->
+                                names.stream()
+                                        .map(
+                                                name ->
+                                                        Future.fromCompletionStage(
+                                                                        plane.group(stored, name))
+                                                                .map(fact)))
                 .compose(asked -> Future.all(asked.toList()))
                 .map(all -> all.<T>list());
     }
@@ -67,7 +74,7 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
         Future<Map<String, Long>> commits =
                 metadata.view().topic(OffsetsTopic.NAME).isEmpty()
                         ? Future.succeededFuture(Map.of())
-                        : plane.commits(StoredTopic.of(partition));
+                        : Future.fromCompletionStage(plane.commits(StoredTopic.of(partition)));
         return commits.map(
                         offsets ->
                                 offsets.values().stream()

@@ -1,7 +1,5 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
@@ -39,6 +37,8 @@ import io.walrus.protocol.UsageCommand;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -68,16 +68,16 @@ public final class RoutedDataPlane implements DataPlane {
 
     /** A topic that was just deleted counts as one partition, whose requests the router refuses. */
     @Override
-    public Future<Integer> partitionCount(String topic) {
-        Promise<Integer> count = Promise.promise();
+    public CompletionStage<Integer> partitionCount(String topic) {
+        var count = new CompletableFuture<Integer>();
         router.whenKnown(
                 topic,
-                count::fail,
+                count::completeExceptionally,
                 () -> {
                     TopicMetadata known = metadata.view().topics().get(topic);
                     count.complete(known == null ? 1 : known.partitions());
                 });
-        return count.future();
+        return count;
     }
 
     @Override
@@ -86,12 +86,12 @@ public final class RoutedDataPlane implements DataPlane {
     }
 
     @Override
-    public Future<RecordPage> read(
+    public CompletionStage<RecordPage> read(
             StoredTopic partition, CursorPosition from, int bytesMax, BooleanSupplier isWanted) {
         var read = new PlacedRead(partition.name(), from.segment(), from.offset(), bytesMax);
         return router.call(
                         new PinnedCommand(partition.id(), 0, read), ReplyCodecs.VERBATIM, isWanted)
-                .map(
+                .thenApply(
                         reply ->
                                 reply instanceof Reply.Batch batch
                                         ? RecordPage.in(batch)
@@ -99,48 +99,50 @@ public final class RoutedDataPlane implements DataPlane {
     }
 
     @Override
-    public Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax) {
+    public CompletionStage<Boolean> awaitEntry(
+            StoredTopic partition, CursorPosition place, int millisMax) {
         var wait = new Command.Wait(partition.name(), place.segment(), place.offset(), millisMax);
-        return router.call(partition, wait, ReplyCodecs.VERBATIM).map(Reply.Ok.class::isInstance);
+        return router.call(partition, wait, ReplyCodecs.VERBATIM)
+                .thenApply(Reply.Ok.class::isInstance);
     }
 
     @Override
-    public Future<OffsetRange> offsets(StoredTopic partition) {
+    public CompletionStage<OffsetRange> offsets(StoredTopic partition) {
         return router.call(
                 partition, new RecordCommand.Offsets(partition.name()), ReplyCodecs.OFFSETS);
     }
 
     @Override
-    public Future<Long> lag(TopicMetadata partition, ReadableEntries entries, long topicOffset) {
+    public CompletionStage<Long> lag(
+            TopicMetadata partition, ReadableEntries entries, long topicOffset) {
         TopicMetadata latest = StoredTopic.of(partition).knownIn(metadata.view()).orElse(partition);
-        return Future.fromCompletionStage(counter.count(latest, entries, topicOffset))
-                .map(EntryCounter.Count::entries);
+        return counter.count(latest, entries, topicOffset).thenApply(EntryCounter.Count::entries);
     }
 
     @Override
-    public Future<Long> offsetOf(StoredTopic partition, CursorPosition place) {
+    public CompletionStage<Long> offsetOf(StoredTopic partition, CursorPosition place) {
         var offsetOf =
                 new RecordCommand.OffsetOf(partition.name(), place.segment(), place.offset());
         return router.call(partition, offsetOf, ReplyCodecs.OFFSET);
     }
 
     @Override
-    public Future<CursorPosition> locate(StoredTopic partition, long topicOffset) {
+    public CompletionStage<CursorPosition> locate(StoredTopic partition, long topicOffset) {
         var locate = new RecordCommand.Locate(partition.name(), topicOffset);
         return router.call(partition, locate, ReplyCodecs.PLACE);
     }
 
     @Override
-    public Future<CursorPosition> placeAt(StoredTopic partition, long epochMillis) {
+    public CompletionStage<CursorPosition> placeAt(StoredTopic partition, long epochMillis) {
         var placeAt = new Command.PlaceAt(partition.name(), epochMillis);
         return router.call(partition, placeAt, ReplyCodecs.PLACE);
     }
 
     @Override
-    public Future<Optional<IndexedTimestamp>> timestampIn(
+    public CompletionStage<Optional<IndexedTimestamp>> timestampIn(
             StoredSegment segment, long offset, long epochMillis) {
         if (metadata.view().featureLevel() < FeatureLevel.RECOVERY) {
-            return Future.succeededFuture(Optional.empty());
+            return CompletableFuture.completedStage(Optional.empty());
         }
         var lookUp =
                 new TimestampCommand(
@@ -153,68 +155,68 @@ public final class RoutedDataPlane implements DataPlane {
     }
 
     @Override
-    public Future<CursorPosition> sharedCursor(StoredTopic partition) {
+    public CompletionStage<CursorPosition> sharedCursor(StoredTopic partition) {
         return router.call(
                 partition, new RecordCommand.SharedCursor(partition.name()), ReplyCodecs.PLACE);
     }
 
     @Override
-    public Future<CursorPosition> namedCursor(StoredTopic partition, String name) {
+    public CompletionStage<CursorPosition> namedCursor(StoredTopic partition, String name) {
         return router.call(
                 partition, new Command.Cursor(partition.name(), name), ReplyCodecs.PLACE);
     }
 
     @Override
-    public Future<Usage> usage(StoredTopic partition) {
+    public CompletionStage<Usage> usage(StoredTopic partition) {
         return router.call(partition, new UsageCommand(partition.name()), ReplyCodecs.USAGE);
     }
 
     @Override
-    public Future<Void> trim(StoredTopic partition, long topicOffset) {
+    public CompletionStage<Void> trim(StoredTopic partition, long topicOffset) {
         var trim = new RecordCommand.Trim(partition.name(), topicOffset);
         return router.call(partition, trim, ReplyCodecs.DONE);
     }
 
     @Override
-    public Future<Void> register(String topic) {
+    public CompletionStage<Void> register(String topic) {
         return router.call(new Command.Register(topic), ReplyCodecs.DONE);
     }
 
     @Override
-    public Future<Boolean> create(NewTopic topic) {
-        return topics.create(topic);
+    public CompletionStage<Boolean> create(NewTopic topic) {
+        return topics.create(topic).toCompletionStage();
     }
 
     @Override
-    public Future<Void> grow(String topic, int count, List<Placement> assigned) {
-        return topics.grow(topic, count, assigned);
+    public CompletionStage<Void> grow(String topic, int count, List<Placement> assigned) {
+        return topics.grow(topic, count, assigned).toCompletionStage();
     }
 
     @Override
-    public Future<Void> delete(StoredTopic topic) {
+    public CompletionStage<Void> delete(StoredTopic topic) {
         return router.call(topic, new Command.Delete(topic.name()), ReplyCodecs.DONE);
     }
 
     @Override
-    public Future<List<String>> groups(StoredTopic partition) {
+    public CompletionStage<List<String>> groups(StoredTopic partition) {
         return router.call(partition, new GroupCommand.Names(partition.name()), ReplyCodecs.NAMES);
     }
 
     @Override
-    public Future<GroupStatus> group(StoredTopic partition, String group) {
+    public CompletionStage<GroupStatus> group(StoredTopic partition, String group) {
         return router.call(
                 partition, new GroupCommand.State(partition.name(), group), ReplyCodecs.GROUP);
     }
 
     @Override
-    public Future<Map<String, Long>> commits(StoredTopic partition) {
+    public CompletionStage<Map<String, Long>> commits(StoredTopic partition) {
         return router.call(
                 partition, new RecordCommand.Commits(partition.name()), KafkaGroupCodecs.COMMITS);
     }
 
     /** The group id of the prefix selects the coordinator. */
     @Override
-    public Future<Map<String, Long>> commits(StoredTopic partition, int offsetsPartition) {
+    public CompletionStage<Map<String, Long>> commits(StoredTopic partition, int offsetsPartition) {
         var commits = new RecordCommand.Commits(partition.name());
         return router.call(
                 new PinnedCommand(partition.id(), offsetsPartition + 1L, commits),
@@ -222,28 +224,37 @@ public final class RoutedDataPlane implements DataPlane {
     }
 
     @Override
-    public Future<KafkaGroupList> kafkaGroups(StoredTopic offsetsPartition) {
+    public CompletionStage<KafkaGroupList> kafkaGroups(StoredTopic offsetsPartition) {
         var list = new RecordCommand.KafkaGroups(offsetsPartition.name());
         return router.call(offsetsPartition, list, KafkaGroupCodecs.LIST);
     }
 
     @Override
-    public Future<Optional<KafkaGroupStatus>> kafkaGroup(
+    public CompletionStage<Optional<KafkaGroupStatus>> kafkaGroup(
             StoredTopic offsetsPartition, String group) {
         var describe = new KafkaCommand.KafkaGroup(offsetsPartition.name(), group);
         return router.call(offsetsPartition, describe, KafkaGroupCodecs.MEMBERS);
     }
 
     @Override
-    public Future<KafkaGroupSettings> kafkaGroupConfigs(
+    public CompletionStage<KafkaGroupSettings> kafkaGroupConfigs(
             StoredTopic offsetsPartition, String group, List<StateRecord.Config> changes) {
         var configs = KafkaGroupSettings.request(offsetsPartition.name(), group, changes);
         return router.call(offsetsPartition, configs, KafkaGroupCodecs.CONFIGS);
     }
 
     @Override
-    public Future<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition) {
+    public CompletionStage<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition) {
         var list = KafkaGroupSettings.listRequest(offsetsPartition.name());
         return router.call(offsetsPartition, list, KafkaGroupCodecs.CONFIGURED);
+    }
+
+    @Override
+    public CompletionStage<Void> commitCursor(
+            StoredTopic partition, String name, CursorPosition to) {
+        return router.call(
+                partition,
+                new Command.Commit(partition.name(), name, to.segment(), to.offset()),
+                ReplyCodecs.DONE);
     }
 }

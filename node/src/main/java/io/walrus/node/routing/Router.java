@@ -3,6 +3,7 @@ package io.walrus.node.routing;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.append.AppendListener;
 import io.walrus.node.operation.append.AppendResult;
 import io.walrus.node.operation.append.AppendRouter;
@@ -17,9 +18,11 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Sends each request to the node that can answer it.
@@ -98,20 +101,30 @@ public final class Router {
     }
 
     /** Answers this node's own request with a value, which is decoded only if it is remote. */
-    public <T> Future<T> call(Command.OnTopic command, ReplyCodec<T> codec) {
+    public <T> CompletionStage<T> call(Command.OnTopic command, ReplyCodec<T> codec) {
         return call(command, codec, () -> true);
     }
 
     /** The same for one incarnation of a topic. */
-    public <T> Future<T> call(StoredTopic topic, Command.OnTopic command, ReplyCodec<T> codec) {
+    public <T> CompletionStage<T> call(
+            StoredTopic topic, Command.OnTopic command, ReplyCodec<T> codec) {
         return call(new PinnedCommand(topic.id(), 0, command), codec);
     }
 
-    <T> Future<T> call(Command.OnTopic command, ReplyCodec<T> codec, BooleanSupplier isWanted) {
+    <T> CompletionStage<T> call(
+            Command.OnTopic command, ReplyCodec<T> codec, BooleanSupplier isWanted) {
         Promise<T> result = Promise.promise();
         Future<T> watched = failing.watch(command, result.future());
         run(request(command, isWanted, Answer.to(result, codec)));
-        return watched;
+        return watched.toCompletionStage();
+    }
+
+    /** Runs an operation on the leader of a partition. */
+    public <T> CompletionStage<T> onLeader(
+            StoredTopic partition,
+            PeerCall<T> remote,
+            Function<TopicMetadata, CompletionStage<T>> here) {
+        return call(partition, remote.command(), remote.codec());
     }
 
     /** Returns a request that starts at this node, and may wait for a leader from now on. */

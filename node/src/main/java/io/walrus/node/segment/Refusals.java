@@ -12,6 +12,7 @@ import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.WalException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -56,12 +57,14 @@ public final class Refusals {
         return from(failure).reply();
     }
 
-    /** Returns a function for {@link Future#recover} that replaces one refusal with a value. */
-    public static <T> Function<Throwable, Future<T>> orElse(Reason reason, T value) {
+    /**
+     * Returns a function for {@code exceptionallyCompose} that replaces one refusal with a value.
+     */
+    public static <T> Function<Throwable, CompletionStage<T>> orElse(Reason reason, T value) {
         return failure ->
                 from(failure).is(reason)
-                        ? Future.succeededFuture(value)
-                        : Future.failedFuture(failure);
+                        ? CompletableFuture.completedStage(value)
+                        : CompletableFuture.failedStage(failure);
     }
 
     /** Infers the reason of another node's error, or returns null if its code says everything. */

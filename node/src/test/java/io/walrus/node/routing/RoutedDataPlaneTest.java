@@ -30,6 +30,7 @@ import io.walrus.protocol.Request;
 import io.walrus.protocol.RequestParser;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -164,12 +165,16 @@ final class RoutedDataPlaneTest {
         return StoredTopic.of(node.metadata.view().topic(name).orElseThrow());
     }
 
-    private static RefusedException refusalOf(Future<?> call) {
+    private static RefusedException refusalOf(CompletionStage<?> call) {
         return Refusals.from(ended(call).cause());
     }
 
     private static <T> Future<T> ended(Future<T> call) {
         await().until(call::isComplete);
         return call;
+    }
+
+    private static <T> Future<T> ended(CompletionStage<T> call) {
+        return ended(Future.fromCompletionStage(call));
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.console;
 
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -56,7 +57,10 @@ final class Browse {
         var partition = new StoredTopic(Partition.of(topic).storedName(), 0);
         var from = new CursorPosition((int) segment.getAsLong(), offset.getAsLong());
         source.plane()
-                .compose(plane -> plane.read(partition, from, READ_BYTES_MAX, () -> true))
+                .compose(
+                        plane ->
+                                Future.fromCompletionStage(
+                                        plane.read(partition, from, READ_BYTES_MAX, () -> true)))
                 .onComplete(
                         read -> {
                             // The token may have lost its right during the read.

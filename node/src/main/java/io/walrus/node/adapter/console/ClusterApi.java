@@ -318,7 +318,7 @@ final class ClusterApi {
         }
 
         private <T> CompletionStage<T> find(
-                TopicMetadata partition, Function<DataPlane, Future<T>> call) {
+                TopicMetadata partition, Function<DataPlane, CompletionStage<T>> call) {
             return query.call(partition, call)
                     .exceptionally(
                             failure -> {

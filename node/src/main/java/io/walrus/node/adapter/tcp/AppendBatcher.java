@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.tcp;
 
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
 import io.walrus.node.adapter.verb.ClientRequests;
@@ -335,7 +336,7 @@ final class AppendBatcher {
         if (isPeer || TopicName.hasPartition(topic)) {
             partitions.accept(1);
         } else {
-            plane.partitionCount(topic)
+            Future.fromCompletionStage(plane.partitionCount(topic))
                     .onComplete(
                             partitions::accept, failure -> refused.accept(Refusals.of(failure)));
         }

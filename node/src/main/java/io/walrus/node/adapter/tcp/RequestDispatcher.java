@@ -1,6 +1,7 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.walrus.metadata.TopicKind;
 import io.walrus.node.adapter.verb.ClientRequests;
 import io.walrus.node.adapter.verb.NativeVerbs;
@@ -330,7 +331,7 @@ final class RequestDispatcher {
     }
 
     private void state(String topic, Consumer<Reply> answer) {
-        plane.partitionCount(ClientRequests.storedName(topic))
+        Future.fromCompletionStage(plane.partitionCount(ClientRequests.storedName(topic)))
                 .map(
                         known ->
                                 reports.state(topic)

@@ -145,8 +145,8 @@ public final class NativeVerbs {
     /** A partition cannot be created by its name, but it is no error if it exists. */
     private Future<?> register(String topic) {
         return TopicName.hasPartition(topic)
-                ? plane.partitionCount(ClientRequests.storedName(topic))
-                : plane.register(topic);
+                ? Future.fromCompletionStage(plane.partitionCount(ClientRequests.storedName(topic)))
+                : Future.fromCompletionStage(plane.register(topic));
     }
 
     private CompletionStage<Reply> backup(BackupCommand command, boolean isPeer) {

@@ -92,11 +92,11 @@ public final class Previews {
             return Refusals.failed(Reply.Err.unknownTopic(stored.name()));
         }
         if (changes.get(0) instanceof RecordCommand.Trim trim) {
-            return plane.offsets(stored)
+            return Future.fromCompletionStage(plane.offsets(stored))
                     .compose(range -> ofTrim(view, topic, range, trim.topicOffset()));
         }
         if (changes.get(0) instanceof GroupCommand.Set set) {
-            return plane.group(stored, set.group())
+            return Future.fromCompletionStage(plane.group(stored, set.group()))
                     .map(status -> ofGroup(view, topic, status.report(), set));
         }
         try {
@@ -119,7 +119,11 @@ public final class Previews {
         ReadableEntries entries = TopicOffsets.readable(partition, unsealed -> 0);
         long kept = entries.withOffsets(start, range.end()).count();
         List<EndedGuarantee> ended = EndedGuarantee.ofTrim(view, partition, offset);
-        return plane.lag(partition, entries.withOffsets(range.start(), start), range.start())
+        return Future.fromCompletionStage(
+                        plane.lag(
+                                partition,
+                                entries.withOffsets(range.start(), start),
+                                range.start()))
                 .map(removed -> new Counts(0, removed, 0, kept, 0, 0, true))
                 .map(counts -> result(view, partition, start > range.start(), ended, counts));
     }
@@ -251,7 +255,8 @@ public final class Previews {
                         ? Future.fromCompletionStage(compactable.apply(after, partition))
                         : Future.succeededFuture(0L);
         var question = new Command.Excess(partition.name(), Optional.of(retention(rule)));
-        return router.call(StoredTopic.of(partition), question, ReplyCodecs.EXCESS)
+        return Future.fromCompletionStage(
+                        router.call(StoredTopic.of(partition), question, ReplyCodecs.EXCESS))
                 .compose(excess -> examined.map(entries -> Counts.of(excess, entries)));
     }
 

@@ -80,9 +80,10 @@ public final class TransactionHandlers {
             NamedCursors cursors, TopicMetadata topic, TransactionCommand.CommitCursor commit) {
         StoredTopic partition = StoredTopic.of(topic);
         var place = new CursorPosition(commit.segment(), commit.offset());
-        return plane.offsetOf(
-                        partition,
-                        place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place)
+        return Future.fromCompletionStage(
+                        plane.offsetOf(
+                                partition,
+                                place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place))
                 .compose(
                         offset ->
                                 cursors.prepareCommit(topic, commit.name(), place)
@@ -109,7 +110,10 @@ public final class TransactionHandlers {
     CompletionStage<CursorPosition> stableEnd(TopicMetadata topic) {
         return transactions
                 .status(topic)
-                .compose(status -> plane.locate(StoredTopic.of(topic), status.stable()))
+                .compose(
+                        status ->
+                                Future.fromCompletionStage(
+                                        plane.locate(StoredTopic.of(topic), status.stable())))
                 .toCompletionStage();
     }
 

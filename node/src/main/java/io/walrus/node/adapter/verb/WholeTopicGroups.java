@@ -77,7 +77,8 @@ final class WholeTopicGroups {
                     pin(sent)
                             .compose(
                                     first ->
-                                            router.call(first, ReplyCodecs.NAMES)
+                                            Future.fromCompletionStage(
+                                                            router.call(first, ReplyCodecs.NAMES))
                                                     .map(own -> names(partitionsOf(first)))));
         } else {
             answer.completeWith(ReplyCodecs.DONE, askAll(sent, ReplyCodecs.VERBATIM).mapEmpty());
@@ -112,7 +113,7 @@ final class WholeTopicGroups {
         return pin(sent)
                 .compose(
                         pinned ->
-                                router.call(pinned, codec)
+                                Future.fromCompletionStage(router.call(pinned, codec))
                                         .transform(first -> askOthers(pinned, codec, first)));
     }
 
@@ -131,7 +132,7 @@ final class WholeTopicGroups {
     }
 
     private <T> Future<Optional<T>> askOne(Command.OnTopic command, ReplyCodec<T> codec) {
-        return router.call(command, codec)
+        return Future.fromCompletionStage(router.call(command, codec))
                 .map(Optional::of)
                 .recover(
                         failure ->

@@ -108,7 +108,11 @@ final class WholeTopics {
     private <T> Future<List<T>> askAll(
             Command.OnTopic command, List<TopicMetadata> partitions, ReplyCodec<T> codec) {
         return new ConcurrencyLimit(IN_FLIGHT_MAX)
-                .each(partitions, partition -> router.call(pinned(command, partition), codec));
+                .each(
+                        partitions,
+                        partition ->
+                                Future.fromCompletionStage(
+                                        router.call(pinned(command, partition), codec)));
     }
 
     private CompletableFuture<Reply> ask(

@@ -56,17 +56,17 @@ final class GroupNode implements Groups.Node {
 
     @Override
     public Future<Void> register(String topic) {
-        return plane.register(topic);
+        return Future.fromCompletionStage(plane.register(topic));
     }
 
     @Override
     public Future<GroupReport> report(StoredTopic partition, String group) {
-        return plane.group(partition, group).map(GroupStatus::report);
+        return Future.fromCompletionStage(plane.group(partition, group)).map(GroupStatus::report);
     }
 
     @Override
     public Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax) {
-        return plane.awaitEntry(partition, place, millisMax);
+        return Future.fromCompletionStage(plane.awaitEntry(partition, place, millisMax));
     }
 
     @Override
@@ -98,7 +98,7 @@ final class GroupNode implements Groups.Node {
     @Override
     public CompletionStage<Long> lag(
             TopicMetadata topic, ReadableEntries entries, long topicOffset) {
-        return plane.lag(topic, entries, topicOffset).toCompletionStage();
+        return plane.lag(topic, entries, topicOffset);
     }
 
     @Override

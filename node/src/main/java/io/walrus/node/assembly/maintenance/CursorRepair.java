@@ -98,7 +98,6 @@ public final class CursorRepair {
                         ? known.get().lastSegment().number()
                         : 0;
         return plane.sharedCursor(topic)
-                .toCompletionStage()
                 .thenCompose(
                         place ->
                                 topic.isIn(metadata.view())

@@ -148,9 +148,11 @@ public final class ClusterQuery {
      *
      * @param led the partition whose leader is expected to answer
      */
-    public <T> CompletionStage<T> call(TopicMetadata led, Function<DataPlane, Future<T>> call) {
+    public <T> CompletionStage<T> call(
+            TopicMetadata led, Function<DataPlane, CompletionStage<T>> call) {
         return send(
-                led.lastSegment().leaderNode(), isWanted -> factory.source.plane().compose(call));
+                led.lastSegment().leaderNode(),
+                isWanted -> factory.source.plane().map(call).compose(Future::fromCompletionStage));
     }
 
     /** Like {@link #call}, for a read, which is dropped if the query ends before it starts. */
@@ -163,11 +165,12 @@ public final class ClusterQuery {
                                 .plane()
                                 .compose(
                                         plane ->
-                                                plane.read(
-                                                        StoredTopic.of(partition),
-                                                        from,
-                                                        bytesMax,
-                                                        isWanted)));
+                                                Future.fromCompletionStage(
+                                                        plane.read(
+                                                                StoredTopic.of(partition),
+                                                                from,
+                                                                bytesMax,
+                                                                isWanted))));
     }
 
     /** Like {@link #call}, for the figures of one member. */
@@ -204,7 +207,7 @@ public final class ClusterQuery {
      * @param what completes the sentence "Cannot fetch …"
      */
     <T> CompletionStage<Optional<T>> fetch(
-            TopicMetadata led, String what, Function<DataPlane, Future<T>> call) {
+            TopicMetadata led, String what, Function<DataPlane, CompletionStage<T>> call) {
         return fetch(led, led, what, call);
     }
 
@@ -213,7 +216,7 @@ public final class ClusterQuery {
             TopicMetadata led,
             TopicMetadata other,
             String what,
-            Function<DataPlane, Future<T>> call) {
+            Function<DataPlane, CompletionStage<T>> call) {
         return orProblem(call(led, call), led.name(), other.name(), what);
     }
 

@@ -138,7 +138,9 @@ public final class GroupPages {
                 stateTopic(partition, group).orElse(partition),
                 partition,
                 "group " + group + " of " + ClientTopics.nameOf(partition),
-                plane -> plane.group(StoredTopic.of(partition), group).map(GroupStatus::report));
+                plane ->
+                        plane.group(StoredTopic.of(partition), group)
+                                .thenApply(GroupStatus::report));
     }
 
     /** Adds nothing if no coordinator has answered, so that an unknown count is not shown as 0. */

@@ -127,7 +127,7 @@ final class HeldReaders {
                         "group %s of %s".formatted(name, ClientTopics.nameOf(partition)),
                         plane ->
                                 plane.group(StoredTopic.of(partition), name)
-                                        .map(GroupStatus::report))
+                                        .thenApply(GroupStatus::report))
                 .thenApply(
                         report -> report.map(it -> new CursorPosition(it.segment(), it.offset())))
                 .thenCompose(place -> at(partition, "group", name, place));

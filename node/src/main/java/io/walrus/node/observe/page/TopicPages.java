@@ -329,7 +329,7 @@ public final class TopicPages {
                 "the end of " + ClientTopics.nameOf(partition),
                 plane ->
                         plane.offsets(StoredTopic.of(partition))
-                                .map(offsets -> ReaderLags.readable(partition, offsets)));
+                                .thenApply(offsets -> ReaderLags.readable(partition, offsets)));
     }
 
     /** Starts a row about one partition. */

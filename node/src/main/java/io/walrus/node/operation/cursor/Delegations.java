@@ -112,11 +112,13 @@ public final class Delegations {
         Future<Boolean> exists =
                 view.topic(TopicKind.CURSORS_TOPIC).isPresent()
                         ? Future.succeededFuture(false)
-                        : plane.create(
-                                new NewTopic(
-                                        TopicKind.CURSORS_TOPIC,
-                                        Delegation.COORDINATORS.size(),
-                                        StateReplicas.ofShared(view, TopicKind.CURSORS_TOPIC)));
+                        : Future.fromCompletionStage(
+                                plane.create(
+                                        new NewTopic(
+                                                TopicKind.CURSORS_TOPIC,
+                                                Delegation.COORDINATORS.size(),
+                                                StateReplicas.ofShared(
+                                                        view, TopicKind.CURSORS_TOPIC))));
         exists.onSuccess(isNew -> call(coordinatorFor(cursor), cursor, 0, 0, false));
     }
 
@@ -179,7 +181,7 @@ public final class Delegations {
                         number,
                         offset,
                         releases);
-        return router.call(call, ReplyCodecs.VERBATIM)
+        return Future.fromCompletionStage(router.call(call, ReplyCodecs.VERBATIM))
                 .recover(
                         failure ->
                                 Refusals.from(failure).code() == ErrorCode.NO_TOPIC

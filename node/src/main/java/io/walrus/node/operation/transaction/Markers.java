@@ -121,12 +121,13 @@ final class Markers {
     private Future<CursorPosition> locate(StoredTopic topic, LongSupplier target) {
         long start = topic.knownIn(metadata.view()).map(TopicMetadata::startOffset).orElse(0L);
         long offset = target.getAsLong();
-        Future<CursorPosition> found = plane.locate(topic, Math.max(start, offset));
+        Future<CursorPosition> found =
+                Future.fromCompletionStage(plane.locate(topic, Math.max(start, offset)));
         return found.transform(
                 ended -> target.getAsLong() < offset ? locate(topic, target) : found);
     }
 
     private Future<Void> call(StoredTopic topic, Command.OnTopic command) {
-        return router.call(topic, command, ReplyCodecs.DONE);
+        return Future.fromCompletionStage(router.call(topic, command, ReplyCodecs.DONE));
     }
 }

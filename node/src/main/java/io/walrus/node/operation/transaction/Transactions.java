@@ -111,13 +111,14 @@ public final class Transactions implements Participants.Coordinators {
                                         "transactions need feature level %d, but the cluster is at level %d; upgrade all nodes, and then run 'walrus cluster upgrade'"
                                                 .formatted(FeatureLevel.RECOVERY, level));
                             }
-                            return plane.create(
-                                            new NewTopic(
-                                                    TopicKind.TRANSACTIONS_TOPIC,
-                                                    COORDINATORS,
-                                                    StateReplicas.ofShared(
-                                                            metadata.view(),
-                                                            TopicKind.TRANSACTIONS_TOPIC)))
+                            return Future.fromCompletionStage(
+                                            plane.create(
+                                                    new NewTopic(
+                                                            TopicKind.TRANSACTIONS_TOPIC,
+                                                            COORDINATORS,
+                                                            StateReplicas.ofShared(
+                                                                    metadata.view(),
+                                                                    TopicKind.TRANSACTIONS_TOPIC))))
                                     .mapEmpty();
                         });
     }
@@ -242,8 +243,9 @@ public final class Transactions implements Participants.Coordinators {
         StoredTopic topic = StoredTopic.of(partition);
         // The leader of a partition without transactions may be too old to know TXSTATE.
         return partition.transactions().isPresent()
-                ? router.call(topic, new TransactionCommand.Status(topic.name()), STATUS)
-                : plane.offsets(topic)
+                ? Future.fromCompletionStage(
+                        router.call(topic, new TransactionCommand.Status(topic.name()), STATUS))
+                : Future.fromCompletionStage(plane.offsets(topic))
                         .map(all -> PartitionStatus.allStable(all.start(), all.end()));
     }
 
@@ -338,10 +340,11 @@ public final class Transactions implements Participants.Coordinators {
 
     /** The reply is an array of one value, because a bare number is not a valid reply. */
     private <T> Future<T> route(String topic, CoordinatorRequest request, Class<T> type) {
-        return router.call(
-                        new TransactionCommand.Call(
-                                topic, List.of(TransactionJson.encode(request))),
-                        ReplyCodecs.VERBATIM)
+        return Future.fromCompletionStage(
+                        router.call(
+                                new TransactionCommand.Call(
+                                        topic, List.of(TransactionJson.encode(request))),
+                                ReplyCodecs.VERBATIM))
                 .map(
                         reply ->
                                 type.cast(

@@ -18,6 +18,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
@@ -67,6 +68,9 @@ final class BrowseTest {
                 Proxy.newProxyInstance(
                         type.getClassLoader(),
                         new Class<?>[] {type},
-                        (proxy, method, arguments) -> Future.succeededFuture(result.get())));
+                        (proxy, method, arguments) ->
+                                method.getReturnType() == Future.class
+                                        ? Future.succeededFuture(result.get())
+                                        : CompletableFuture.completedStage(result.get())));
     }
 }

@@ -2,7 +2,6 @@ package io.walrus.node.adapter.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -16,6 +15,7 @@ import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Scans of a segment with holes, whose reads return two records at a time. */
@@ -69,7 +69,7 @@ final class EntryScanTest {
                         DataPlane.class.getClassLoader(),
                         new Class<?>[] {DataPlane.class},
                         (proxy, method, arguments) ->
-                                Future.succeededFuture(
+                                CompletableFuture.completedStage(
                                         method.getName().equals("locate")
                                                 ? new CursorPosition(1, (long) arguments[1])
                                                 : read((CursorPosition) arguments[1])));

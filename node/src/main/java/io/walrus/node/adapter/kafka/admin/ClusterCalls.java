@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.kafka.admin;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.TopicMetadata;
@@ -52,17 +51,19 @@ final class ClusterCalls {
 
     /** Returns the current metadata on the event loop, including changes made on other nodes. */
     CompletionStage<ClusterMetadata> currentView() {
-        return Stages.onEventLoop(request, call(plane -> Refusals.caughtUp(services.metadata())))
+        return Stages.onEventLoop(
+                        request,
+                        call(plane -> Refusals.caughtUp(services.metadata()).toCompletionStage()))
                 .thenApply(current -> services.metadata().view());
     }
 
     /** Makes a call, and repeats it while it is refused with nothing changed. */
-    <T> CompletionStage<T> call(Function<DataPlane, Future<T>> attempt) {
+    <T> CompletionStage<T> call(Function<DataPlane, CompletionStage<T>> attempt) {
         return call(attempt, ErrorCode::mayRetry);
     }
 
     /** Like {@link #call(Function)}, but also repeats a call whose outcome is unknown. */
-    <T> CompletionStage<T> callIdempotent(Function<DataPlane, Future<T>> attempt) {
+    <T> CompletionStage<T> callIdempotent(Function<DataPlane, CompletionStage<T>> attempt) {
         return call(attempt, code -> code.mayRetry() || code == ErrorCode.UNKNOWN);
     }
 
@@ -72,7 +73,7 @@ final class ClusterCalls {
         return callIdempotent(
                 plane ->
                         plane.delete(StoredTopic.of(topic))
-                                .recover(
+                                .exceptionallyCompose(
                                         failure -> {
                                             ErrorCode code = Refusals.from(failure).code();
                                             if (code == ErrorCode.UNKNOWN) {
@@ -80,8 +81,8 @@ final class ClusterCalls {
                                             }
                                             return code == ErrorCode.NO_TOPIC
                                                             && mayHaveHappened.get()
-                                                    ? Future.succeededFuture()
-                                                    : Future.failedFuture(failure);
+                                                    ? CompletableFuture.completedStage(null)
+                                                    : CompletableFuture.failedStage(failure);
                                         }));
     }
 
@@ -93,17 +94,17 @@ final class ClusterCalls {
         return call(
                 plane ->
                         Refusals.appliedNewFeature(
-                                Upgrades.propose(services.metadata(), command),
-                                "it is safe to repeat the request"));
+                                        Upgrades.propose(services.metadata(), command),
+                                        "it is safe to repeat the request")
+                                .toCompletionStage());
     }
 
     private <T> CompletionStage<T> call(
-            Function<DataPlane, Future<T>> attempt, Predicate<ErrorCode> isRetried) {
+            Function<DataPlane, CompletionStage<T>> attempt, Predicate<ErrorCode> isRetried) {
         if (!request.isConnected()) {
             return CompletableFuture.failedStage(Errors.REQUEST_TIMED_OUT.exception());
         }
         return attempt.apply(services.dataPlane())
-                .toCompletionStage()
                 .exceptionallyCompose(
                         failure -> {
                             RefusedException refusal = Refusals.from(failure);

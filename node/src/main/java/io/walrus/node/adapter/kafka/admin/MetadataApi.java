@@ -156,13 +156,12 @@ final class MetadataApi {
     private CompletionStage<Errors> create(String name) {
         return services.dataPlane()
                 .create(new NewTopic(name, services.options().partitions(), 0))
-                .map(Errors.LEADER_NOT_AVAILABLE)
-                .otherwise(
+                .thenApply(isNew -> Errors.LEADER_NOT_AVAILABLE)
+                .exceptionally(
                         failure ->
                                 Refusals.from(failure).code() == ErrorCode.AT_LIMIT
                                         ? Errors.POLICY_VIOLATION
-                                        : Errors.LEADER_NOT_AVAILABLE)
-                .toCompletionStage();
+                                        : Errors.LEADER_NOT_AVAILABLE);
     }
 
     private MetadataResponseData reply(

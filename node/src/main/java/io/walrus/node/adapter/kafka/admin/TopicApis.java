@@ -211,8 +211,9 @@ final class TopicApis {
         return calls.call(
                         plane ->
                                 plane.grow(asked.name(), asked.count(), place(assignment))
-                                        .map(false)
-                                        .recover(Refusals.orElse(Reason.FEWER_PARTITIONS, true)))
+                                        .thenApply(grown -> false)
+                                        .exceptionallyCompose(
+                                                Refusals.orElse(Reason.FEWER_PARTITIONS, true)))
                 .thenAccept(
                         hasMore -> {
                             if (hasMore) {
@@ -361,7 +362,9 @@ final class TopicApis {
                             return offset <= range.start()
                                     ? CompletableFuture.completedStage(range.start())
                                     : calls.callIdempotent(
-                                            plane -> plane.trim(stored, offset).map(offset));
+                                            plane ->
+                                                    plane.trim(stored, offset)
+                                                            .thenApply(trimmed -> offset));
                         });
     }
 

@@ -49,7 +49,7 @@ final class NextEntry {
     }
 
     private CompletionStage<Optional<CursorPosition>> end() {
-        return inTime(services.dataPlane().offsets(partition))
+        return inTime(Future.fromCompletionStage(services.dataPlane().offsets(partition)))
                 .map(this::endOf)
                 .otherwise(Optional.empty())
                 .toCompletionStage();
@@ -71,7 +71,10 @@ final class NextEntry {
         if (awaited.isEmpty()) {
             return CompletableFuture.completedStage(result);
         }
-        return inTime(services.dataPlane().awaitEntry(partition, awaited.get(), millisLeft()))
+        return inTime(
+                        Future.fromCompletionStage(
+                                services.dataPlane()
+                                        .awaitEntry(partition, awaited.get(), millisLeft())))
                 .map(result)
                 .otherwise(result)
                 .toCompletionStage();

@@ -344,13 +344,12 @@ final class Produce {
         return services.dataPlane()
                 .offsetOf(
                         topic, new CursorPosition(stored.segment().number(), stored.firstOffset()))
-                .map(result::setBaseOffset)
-                .otherwise(
+                .thenApply(result::setBaseOffset)
+                .exceptionally(
                         unknown ->
                                 result.setErrorCode(Errors.REQUEST_TIMED_OUT.code())
                                         .setErrorMessage(
-                                                "the batch was stored, but its offset is not known yet"))
-                .toCompletionStage();
+                                                "the batch was stored, but its offset is not known yet"));
     }
 
     /** A leader with lower limits for other nodes may still take the batch from its producer. */

@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.kafka.data;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -71,11 +70,10 @@ final class TimestampSearch {
         CompletionStage<CursorPosition> start =
                 services.dataPlane()
                         .placeAt(StoredTopic.of(partition), earliestAppend)
-                        .recover(
+                        .exceptionallyCompose(
                                 refused ->
-                                        Future.failedFuture(
-                                                Errors.NOT_LEADER_OR_FOLLOWER.exception()))
-                        .toCompletionStage();
+                                        CompletableFuture.failedStage(
+                                                Errors.NOT_LEADER_OR_FOLLOWER.exception()));
         return start.thenCompose(
                 place -> {
                     long from =
@@ -226,15 +224,14 @@ final class TimestampSearch {
             long offset = startOf(segment) - baseOf(segment);
             return services.dataPlane()
                     .timestampIn(stored(segment), offset, millis)
-                    .otherwise(Optional.empty())
-                    .map(
+                    .exceptionally(failure -> Optional.empty())
+                    .thenApply(
                             index -> {
                                 if (offset == 0 && index.isPresent()) {
                                     remember(stored(segment), index.get().latestMillis());
                                 }
                                 return index;
-                            })
-                    .toCompletionStage();
+                            });
         }
 
         /** Returns the first record that is dated that late, or else the latest one. */

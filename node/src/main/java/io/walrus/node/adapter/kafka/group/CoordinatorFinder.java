@@ -198,9 +198,8 @@ final class CoordinatorFinder {
                                 CommittedOffsets.PARTITIONS,
                                 StateReplicas.ofShared(
                                         services.metadata().view(), OffsetsTopic.NAME)))
-                .map(Reply.ok())
-                .otherwise(Refusals::of)
-                .toCompletionStage();
+                .thenApply(isNew -> Reply.ok())
+                .exceptionally(Refusals::of);
     }
 
     /** Clients retry without showing the message, so the operator has to find it in the log. */

@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.kafka.group;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
@@ -58,7 +57,7 @@ public final class GroupConfigs {
 
     /** Retries a call during a failover, and fails with Kafka's exception if it is refused. */
     public interface Cluster {
-        <T> CompletionStage<T> call(Function<DataPlane, Future<T>> attempt);
+        <T> CompletionStage<T> call(Function<DataPlane, CompletionStage<T>> attempt);
     }
 
     private final KafkaServices services;
@@ -198,8 +197,9 @@ public final class GroupConfigs {
         return cluster.call(
                 plane ->
                         plane.kafkaGroupConfigs(StoredTopic.of(own), group, changes)
-                                .map(Optional::of)
-                                .recover(Refusals.orElse(Reason.PEER_TOO_OLD, Optional.empty())));
+                                .thenApply(Optional::of)
+                                .exceptionallyCompose(
+                                        Refusals.orElse(Reason.PEER_TOO_OLD, Optional.empty())));
     }
 
     /** Returns the ids of the groups that have configs, whatever the client's rights are. */
@@ -217,7 +217,8 @@ public final class GroupConfigs {
         return cluster.call(
                 plane ->
                         plane.configuredKafkaGroups(StoredTopic.of(own))
-                                .recover(Refusals.orElse(Reason.PEER_TOO_OLD, List.of())));
+                                .exceptionallyCompose(
+                                        Refusals.orElse(Reason.PEER_TOO_OLD, List.of())));
     }
 
     /** Gives Kafka's coordinator the stored configs. Only the coordinator's thread may call. */
