@@ -29,6 +29,8 @@ module io.walrus.client {
     exports io.walrus.protocol;
     exports io.walrus.report;
     exports io.walrus.text;
+    // This is not part of the API. A qualified export would not reach a node on the class path.
+    exports io.walrus.internal;
 
     opens io.walrus.cli.backup to
             info.picocli;

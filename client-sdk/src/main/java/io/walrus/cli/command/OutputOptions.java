@@ -5,7 +5,7 @@ import io.walrus.cli.output.EntryField;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.Separator;
 import io.walrus.client.RecordEntry;
-import io.walrus.text.ControlCharacters;
+import io.walrus.internal.ControlCharacters;
 import java.util.HexFormat;
 import java.util.List;
 import picocli.CommandLine;

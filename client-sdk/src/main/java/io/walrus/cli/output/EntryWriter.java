@@ -1,7 +1,7 @@
 package io.walrus.cli.output;
 
 import io.walrus.cli.CliStreams;
-import io.walrus.text.ControlCharacters;
+import io.walrus.internal.ControlCharacters;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 

@@ -1,6 +1,6 @@
 package io.walrus.cli.output;
 
-import io.walrus.text.ControlCharacters;
+import io.walrus.internal.ControlCharacters;
 import java.io.PrintWriter;
 import java.util.List;
 import picocli.CommandLine;

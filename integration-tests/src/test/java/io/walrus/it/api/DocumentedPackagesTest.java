@@ -21,6 +21,7 @@ class DocumentedPackagesTest {
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
     private static final String INTERNAL = "This package is internal";
     private static final Pattern EXPORT = Pattern.compile("exports ([\\w.]+);");
+    private static final Pattern EXCLUDE = Pattern.compile("<excludePackageNames>(.+?)<");
     private static final Pattern INCLUDE =
             Pattern.compile("<sourceFileInclude>(.+?)(?:/\\*\\.java)?</sourceFileInclude>");
 
@@ -50,16 +51,22 @@ class DocumentedPackagesTest {
                         .anyMatch(type -> type.substring(0, type.lastIndexOf('.')).equals(name));
     }
 
-    /** Javadoc lists what a Java module exports, or else the files that the POM includes. */
+    /**
+     * Javadoc lists what a Java module exports, or else the files that the POM includes, without
+     * the package that the POM excludes.
+     */
     private static Set<String> documented(String module) throws IOException {
         Path descriptor = ROOT.resolve(module).resolve("src/main/java/module-info.java");
+        String pom = Files.readString(ROOT.resolve(module).resolve("pom.xml"));
         var matcher =
                 Files.exists(descriptor)
                         ? EXPORT.matcher(Files.readString(descriptor))
-                        : INCLUDE.matcher(
-                                Files.readString(ROOT.resolve(module).resolve("pom.xml")));
-        return new TreeSet<>(
-                matcher.results().map(found -> found.group(1).replace('/', '.')).toList());
+                        : INCLUDE.matcher(pom);
+        var packages =
+                new TreeSet<>(
+                        matcher.results().map(found -> found.group(1).replace('/', '.')).toList());
+        EXCLUDE.matcher(pom).results().forEach(found -> packages.remove(found.group(1)));
+        return packages;
     }
 
     /** The text of each package-info.java without its line breaks, by package. */

@@ -32,6 +32,10 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class ReleasedApiTest {
 
+    private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
+    private static final String REVIEWED =
+            "integration-tests/src/test/resources/unreleased-api.txt";
+
     @ParameterizedTest
     @EnumSource
     void programsFindEverythingThatWasReleased(Release release) throws Exception {
@@ -49,6 +53,38 @@ class ReleasedApiTest {
                                 + " beside the new one, such as a record's old constructor that"
                                 + " calls the new one with the default")
                 .isEmpty();
+    }
+
+    @Test
+    void everyNewPublicTypeIsOnTheReviewedList() throws Exception {
+        var unreleased = new TreeSet<>(PublicApi.signatures().keySet());
+        for (Release release : Release.values()) {
+            unreleased.removeAll(read(release.file("api.txt")).keySet());
+        }
+        List<String> reviewed =
+                Files.readAllLines(ROOT.resolve(REVIEWED)).stream()
+                        .map(String::strip)
+                        .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                        .toList();
+
+        assertThat(unreleased)
+                .filteredOn(name -> !reviewed.contains(name))
+                .as(
+                        "new types in the public API; if applications need one, add it to %s;"
+                                + " otherwise make it package-private or move it to an internal"
+                                + " package, and keep it out of the API's signatures",
+                        REVIEWED)
+                .isEmpty();
+        assertThat(reviewed)
+                .filteredOn(name -> !unreleased.contains(name))
+                .as("types that are released or not in the API; remove them from %s", REVIEWED)
+                .isEmpty();
+    }
+
+    /** The node is not a Java module, so the compiler does not check this. */
+    @Test
+    void clientExportsWhatItSharesWithTheNode() throws Exception {
+        assertThat(exports(WalrusClient.class)).contains("io.walrus.internal", "io.walrus.report");
     }
 
     @Test

@@ -44,6 +44,7 @@ final class ModuleMap {
             metadata.raft.RaftMetadata : metadata metadata.raft.classpath metadata.lease metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease metadata.raft.membership metadata.raft.lifecycle
             metadata.raft.PortRpcFactory : metadata.raft.transport
 
+            internal                :
             text                    :
             protocol                :
             report                  : protocol
@@ -52,10 +53,10 @@ final class ModuleMap {
             client.micrometer       : client protocol report
             cli                     :
             cli.load                : client protocol report
-            cli.output              : cli client protocol report text
+            cli.output              : cli client internal protocol report text
             cli.input               : cli.output protocol report text
             cli.connection          : cli cli.input cli.output client protocol report text
-            cli.command             : cli cli.connection cli.input cli.output client protocol report text
+            cli.command             : cli cli.connection cli.input cli.output client internal protocol report text
             cli.backup              : cli cli.command cli.connection cli.input cli.output client protocol report text
             cli.cursor              : cli.command cli.connection cli.output client protocol report
             cli.group               : cli.command cli.connection cli.input cli.output client protocol report
@@ -73,9 +74,9 @@ final class ModuleMap {
 
             node.security.tls       : text
             node.security.access    : protocol text
-            node.task               : protocol report text wal.time
+            node.task               : internal protocol report wal.time
             node.command.demo       : client protocol report
-            node.task.logging       : node.task text
+            node.task.logging       : internal node.task
             node.assembly.options   : metadata text wal
             node.assembly.directory : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node.storage.format     : metadata metadata.lease node.task protocol wal

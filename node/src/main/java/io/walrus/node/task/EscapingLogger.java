@@ -1,6 +1,6 @@
 package io.walrus.node.task;
 
-import io.walrus.text.ControlCharacters;
+import io.walrus.internal.ControlCharacters;
 import java.util.Arrays;
 import java.util.ResourceBundle;
 import org.jspecify.annotations.Nullable;

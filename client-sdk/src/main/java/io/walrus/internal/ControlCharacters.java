@@ -1,4 +1,4 @@
-package io.walrus.text;
+package io.walrus.internal;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
