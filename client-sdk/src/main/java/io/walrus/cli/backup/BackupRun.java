@@ -42,30 +42,6 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * <p>If the cluster uses transactions, the run then takes all snapshots again during one {@link
  * CommitPause}, and copies what was added. This comes last, so that little can be removed before it
  * is copied, and so that a run which cannot read a partition delays no commit.
- *
- * <p>A topic that is deleted during the run is left out, and one that is created may be left to the
- * next run.
- *
- * <p>If a node fails, each request is retried for a minute. The run fails if a segment remains
- * unavailable, for example because its only replica is down. A run that fails or is interrupted
- * adds no snapshot.
- *
- * <p>The command refuses a directory that has other files or is in use. It also refuses one whose
- * newest snapshot is of another cluster, because pruning would then delete that cluster's
- * snapshots. A restored cluster has a new id, so add {@code --allow-other-cluster} to its first
- * run. A recovered cluster does not need that option.
- *
- * <p>If the cluster has lost a segment that the previous snapshot has in full, the new snapshot
- * keeps it, and a restore brings it back. This requires evidence that it is the same segment:
- * either its recorded time matches, or the cluster still has later entries of that snapshot.
- * Otherwise, the run fails until you accept the loss or add {@code --skip-lost}. Every later run,
- * verification and restore warns about a segment that the snapshot lacks.
- *
- * <p>A normal run repairs missing and truncated files, but does not read the blocks that it already
- * has. {@code --verify} checks all checksums, names the damaged files and snapshots, and exits with
- * code 1 if there are any. In that case, run {@code walrus backup DIR --repair}, which copies each
- * damaged block that the cluster still has and adds a snapshot. It exits with code 1 if damage
- * remains, but you can still restore the other topics of a damaged snapshot.
  */
 final class BackupRun {
 

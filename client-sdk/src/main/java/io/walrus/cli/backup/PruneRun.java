@@ -12,18 +12,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.StringJoiner;
 
-/**
- * Deletes snapshots, and then the blocks that only they used. Nothing else deletes either.
- *
- * <p>{@code prune} keeps a snapshot if either option keeps it, and always keeps the newest. {@code
- * delete} refuses to delete all snapshots. Both need {@code --yes} or {@code --dry-run}, and
- * neither runs during a backup, verification or restore. If one is interrupted, the remaining
- * snapshots are intact, and the next one frees the rest.
- *
- * <p>Some deleted entries may stay on disk. A file is kept whole if at least 80% of it is still in
- * use, or if it is damaged and a remaining snapshot may need it. Never delete files by hand,
- * because snapshots share them.
- */
+/** Deletes snapshots, and then the blocks that only they used. Nothing else deletes either. */
 final class PruneRun {
 
     private final BackupDirectory directory;

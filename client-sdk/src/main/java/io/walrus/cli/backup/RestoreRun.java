@@ -31,13 +31,6 @@ import java.util.TreeSet;
  * One run of {@code walrus restore}. It loads the segments, stages the partitions, and then has the
  * cluster publish all of them at once. Every step may be repeated, so a run after an interruption
  * starts again and skips the entries that the nodes already have.
- *
- * <p>It resumes with the same snapshot, even if there is a newer one by then, and skips most of the
- * entries that the nodes already have.
- *
- * <p>Each partition continues in a new segment, at the next topic offset.
- *
- * <p>Entries that workers held are redelivered when the rest of their hold has expired.
  */
 final class RestoreRun {
 

@@ -6,13 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code walrus bench …}: how fast a server is, and whether it keeps its word meanwhile.
- *
- * <p>{@code bench} first warms up its own JVM for up to three seconds, without contacting the node.
- * It measures each request from the moment it is sent until its reply arrives. With {@code --rate},
- * it measures from the moment the request was due, so that server stalls show up in the results.
- */
+/** {@code walrus bench …}: how fast a server is, and whether it keeps its word meanwhile. */
 @CommandLine.Command(
         name = "bench",
         description = "Run a benchmark against a server.",

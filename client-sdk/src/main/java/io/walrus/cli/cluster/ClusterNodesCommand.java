@@ -18,15 +18,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code walrus cluster nodes}.
- *
- * <p>In the column {@code RAFT TLS}, {@code no} means that at least one connection uses plain text:
- * either the other node does not offer TLS, or one of the two has logged a failed handshake. After
- * you replace a wrong certificate, the connections switch to TLS within seconds. A {@code -} marks
- * the node that you asked, and any node to which it has no connection. The column is missing if the
- * node that you asked does not use TLS on its Raft port.
- */
+/** {@code walrus cluster nodes}. */
 @CommandLine.Command(
         name = "nodes",
         description =

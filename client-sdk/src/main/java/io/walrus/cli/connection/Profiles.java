@@ -23,24 +23,6 @@ import org.jspecify.annotations.Nullable;
  * The named profiles of a user. Each is a JSON file in {@code ~/.config/walrus/profiles}, and the
  * file {@code current} beside them names the one that is in use. Every failure is a {@link
  * CliFailure}.
- *
- * <p>Each profile is a JSON file in {@code ~/.config/walrus/profiles} (or {@code
- * $XDG_CONFIG_HOME/walrus/profiles}) that only you can read. It has a copy of the token and the
- * absolute paths of the TLS files. Commands never print the token, and refuse a profile with a
- * token if other users can access its file.
- *
- * <p>Options override environment variables, which override the profile. The first of these rules
- * that applies selects the cluster:
- *
- * <ol>
- *   <li>{@code --profile} selects that profile. The environment variables are then ignored, and
- *       {@code --addr} may only choose among the profile's addresses.
- *   <li>{@code --addr} or {@code WALRUS_ADDR} selects no profile, so a profile's token is never
- *       sent to these addresses.
- *   <li>{@code WALRUS_PROFILE} selects that profile. Setting both it and {@code WALRUS_ADDR} is an
- *       error, unless an option selects the cluster.
- *   <li>Otherwise, the current profile applies, if there is one.
- * </ol>
  */
 public final class Profiles {
 

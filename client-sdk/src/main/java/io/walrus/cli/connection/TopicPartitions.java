@@ -13,19 +13,6 @@ import org.jspecify.annotations.Nullable;
  * The partitions that a name on the command line stands for: all of them for {@code orders}, and
  * one for {@code orders@2}.
  *
- * <p>Commands treat a topic with several partitions as follows:
- *
- * <ul>
- *   <li>{@code topic create --partitions} fails if the topic exists with a different number,
- *       because adding partitions changes the partition of most keys. Use {@code topic partitions
- *       TOPIC N} to add some.
- *   <li>{@code tail --follow} shows new entries as they arrive, without merging them by time.
- *   <li>Commands that move a cursor or a group, create a group with {@code --from}, or remove
- *       entries change one partition after another. If one fails partway, run it again.
- *   <li>The JSON of {@code topic describe} and {@code state} describes partition 0, and lists every
- *       partition under {@code partition_states}.
- * </ul>
- *
  * @param state the reply to STATE for that name
  */
 public record TopicPartitions(String name, JsonObject state) {

@@ -42,19 +42,6 @@ import picocli.CommandLine.Spec;
 /**
  * {@code walrus put TOPIC DATA}, and standard input or a file, one entry a line or all of it as
  * one.
- *
- * <p>For input from a file or a pipe, the options for records apply to every line. {@code --delay}
- * counts from this machine's clock, and {@code put} warns if the topic's retention could remove the
- * delayed entry before it is due.
- *
- * <p>{@code --key} cannot be combined with the options for records. A record key takes precedence
- * over the key in an envelope.
- *
- * <p>A separator can use the escapes {@code \n}, {@code \r}, {@code \t}, {@code \0}, {@code \\} and
- * {@code \xHH}. {@code put} sends lines that are not valid UTF-8 unchanged, with one warning. If
- * the server refuses a line, the error names it and the number of lines that were acknowledged.
- * With {@code --key-separator}, a line that is not blank and lacks the separator ends the command
- * with code 1, after the earlier lines are stored.
  */
 @CommandLine.Command(
         name = "put",

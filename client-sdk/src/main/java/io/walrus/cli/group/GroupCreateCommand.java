@@ -23,14 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code walrus group create TOPIC GROUP}.
- *
- * <p>For an existing group, {@code group create} changes only the settings that you give, and never
- * moves the group. If {@code --from} is {@code end}, a time or the position at which the group was
- * created, the command warns and exits with code 0, so a script can repeat it. With any other
- * position, it changes nothing and exits with code 1.
- */
+/** {@code walrus group create TOPIC GROUP}. */
 @CommandLine.Command(
         name = "create",
         description = "Create a group, or change the settings of an existing one.",

@@ -34,12 +34,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The Kafka consumer groups that read a topic, in the order of their names.
  *
- * <p>{@code group list} and {@code topic describe} also show the Kafka consumer groups that read
- * the topic, with their lag. In JSON, {@code group list} marks them with {@code
- * "protocol":"kafka"}, and {@code topic describe} lists them under {@code kafka_groups}. Each has a
- * {@code "state"} and a {@code "member_count"}, and {@code committed} is -1 in a partition without
- * a known commit. To change these groups, use Kafka's own tools.
- *
  * @param states the reply to KREADERS, which is empty if a coordinator runs an earlier release
  */
 public record KafkaGroups(List<KafkaLag> groups, JsonObject states) {

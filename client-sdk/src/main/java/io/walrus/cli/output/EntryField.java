@@ -20,14 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
-/**
- * What {@code --show} can print before the value of an entry.
- *
- * <p>The field {@code offset} is the topic offset, and {@code time} is the time of the append.
- * {@code timestamp} is the producer's time, or that of the append if there is none. A field that is
- * not set or not known appears as {@code -}. In keys and headers, binary data, control characters
- * and separators are written as {@code \xHH}.
- */
+/** What {@code --show} can print before the value of an entry. */
 public enum EntryField {
     PARTITION,
     OFFSET,

@@ -21,11 +21,6 @@ import picocli.CommandLine;
  *
  * <p>A person's mistakes end nothing. From a pipe every line is tried, the exit code is that of the
  * first that failed, and a server that cannot be reached ends it.
- *
- * <p>Tab completes commands, options and topic names, and Ctrl-C cancels the running command. The
- * prompt keeps its connection: it refuses a command for another address, and ignores other token
- * and TLS options with a warning. The history is saved in {@code ~/.walrus_history}, which only you
- * can read. Lines that contain a token from {@code walrus token} are not saved.
  */
 public final class Repl {
 

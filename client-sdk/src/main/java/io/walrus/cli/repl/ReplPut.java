@@ -25,12 +25,6 @@ import picocli.CommandLine.Mixin;
  * line, including its dashes and spaces, so only the options before it go through the argument
  * parser.
  *
- * <p>At the prompt, the rest of a {@code put} line is the entry, with one pair of enclosing quotes
- * removed. The options {@code --record-key}, {@code --key}, {@code --header}, {@code --timestamp},
- * {@code --delay}, {@code --not-before}, {@code --null} and {@code --partition} may precede it. Any
- * other option, and any option after the start of the data, becomes part of the entry. The prompt
- * warns you if unquoted data contains one of {@code put}'s long options.
- *
  * @param options each in the form {@code --name=value}, or {@code --null}
  * @param data as it was typed, with its quotes; null if the line ends before it
  */

@@ -41,16 +41,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code walrus topic export TOPIC FILE}: a topic as lines of JSON.
- *
- * <p>An export refuses a file whose last entry is not in the topic, unless retention or compaction
- * may have removed it. It fails if compaction may have removed a tombstone that the file needs.
- *
- * <p>If the file ends in an incomplete line, gzip header or gzip member, or in zeros, the export
- * removes that part and resumes. After a wrong checksum, an invalid line or stray bytes, it changes
- * nothing, explains how to continue and exits with code 2.
- */
+/** {@code walrus topic export TOPIC FILE}: a topic as lines of JSON. */
 @CommandLine.Command(
         name = "export",
         description = "Export a topic's entries to a file, with their keys, headers and times.",

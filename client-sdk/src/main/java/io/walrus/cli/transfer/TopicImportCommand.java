@@ -27,30 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code walrus topic import TOPIC FILE}: appends what {@code topic export} has written.
- *
- * <p>{@code import} puts each entry into the partition that it came from, and stops if the topic
- * lacks that partition. If the topic has a different number of partitions than the exported one,
- * add {@code --repartition}, so that each key goes where new entries with that key will go. Entries
- * from a topic with one partition are always routed by key.
- *
- * <p>If the topic is deleted, a running {@code export}, {@code import} or {@code tail --follow}
- * fails with {@code NO_TOPIC}, even if a topic of the same name has been created since.
- *
- * <p>The largest entries that a node accepts, and their dead letters, can be imported into nodes
- * with the same {@code frameBytesMax}. A node with a Kafka port also imports entries of up to 16
- * MiB, because Kafka producers can store those.
- *
- * <p>{@code import} verifies a gzip file before it sends anything. When it reads from a pipe, it
- * sees each member's checksum only after storing that member's entries, so prefer a file.
- *
- * <p>After an invalid line, correct the line that the error names and run {@code import} again. If
- * an intact gzip member follows the damage, the error shows the command that imports it.
- *
- * <p>If the file is damaged or ends in an incomplete line or gzip member, the import stores the
- * entries before that point and exits with code 1.
- */
+/** {@code walrus topic import TOPIC FILE}: appends what {@code topic export} has written. */
 @CommandLine.Command(
         name = "import",
         description = "Append the entries from a file written by 'walrus topic export'.",

@@ -20,17 +20,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/**
- * {@code walrus node recover}: turns the directory of a stopped node into a cluster of one.
- *
- * <p>The command refuses a directory that is in use. It leaves {@code log/} unchanged and moves the
- * old metadata to {@code metadata/set-aside/N}. If it crashes, either nothing has changed or the
- * next start completes the recovery.
- *
- * <p>{@code walrus node recover} exits with 0 after a recovery or a dry run, with 1 if it refuses
- * the directory or you do not answer {@code yes}, and with 2 if there is no terminal and {@code
- * --yes} is missing.
- */
+/** {@code walrus node recover}: turns the directory of a stopped node into a cluster of one. */
 @Command(
         name = "recover",
         description = {

@@ -28,11 +28,6 @@ import org.apache.commons.io.FileUtils;
  * replica if the real node does. It shares only code with the real one: it has its own event loops,
  * directory and cluster, and loopback ports that need a random token. It ends when the compiler is
  * done, when clients keep the real node busy, or at a time limit. A failure only ends it.
- *
- * <p>The warm-up pauses while clients append more than 500 entries per second, and stops once they
- * have appended 5,000. It uses a few MiB in {@code warm-up.tmp}, which it syncs to the data disk,
- * and is skipped with less than 200 MiB of heap or 1 GiB of free disk space. The second replica
- * needs twice that heap.
  */
 final class WarmUp {
     static final String DIRECTORY = "warm-up.tmp";

@@ -16,38 +16,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Each {@link Use} has a fixed share. Work that holds memory of one use only ever waits for
  * memory of a later use, so there is no deadlock, and readers that stall cannot take the memory
  * that appends or other nodes need. Thread-safe.
- *
- * <p>These are the shares, each with what it holds and what happens when it is exhausted:
- *
- * <ul>
- *   <li>{@code replies} (4/16): Unsent replies. Reads wait.
- *   <li>{@code requests} (4/16): Requests, at three times their size. The node stops reading from
- *       connections.
- *   <li>{@code small_requests} (1/16): Requests of connections with less than about 20 KiB in
- *       flight. They use {@code requests}.
- *   <li>{@code batches} (1/16): Kafka batches that the two shares above have no room for, at three
- *       times their decompressed size. Batches wait before they are decompressed.
- *   <li>{@code unparsed} (2/16): The last socket read of each waiting connection, up to 64 KiB, or
- *       256 KiB for the first few. A further connection that would have to wait gets {@code BUSY}
- *       and is closed.
- *   <li>{@code read_ahead} (2/16): Entries that are read ahead, and blocks of compressed segments
- *       that are cached or being written. Kafka's fetch sessions may use a quarter. Reading ahead
- *       and caching stop, and consumers fetch without a session.
- *   <li>{@code peers} (1/16): Requests from other nodes. They are served one socket read or frame
- *       at a time.
- *   <li>{@code replication} (1/16): Writes to other replicas. Each replica is sent one write at a
- *       time.
- * </ul>
- *
- * <p>A reply takes at most a quarter of its share, and at most 64 KiB once half of the share is in
- * use, unless a single entry is larger. Unread HTTP responses may use an additional sixteenth,
- * beyond which a response of more than 4 KiB becomes status 503.
- *
- * <p>If other clients are waiting for memory, the node closes a connection that holds some and has
- * stalled, which means that it completed no frame and transferred less than 64 KiB in a second. A
- * connection holds memory through unread replies, an incomplete request, or requests that are
- * pipelined after a {@code WAIT} or a waiting {@code TAKE}; waiting itself takes none. Entries that
- * an at-most-once {@code GET} had taken for that connection are not redelivered.
  */
 public final class NodeMemory {
 

@@ -13,18 +13,6 @@ import java.util.regex.Pattern;
  * <p>On Windows, {@code MAPPED} reads and writes entries through channels, because a mapped file
  * cannot be truncated or deleted. A large append therefore needs as much heap as with {@code
  * FILE_CHANNEL}.
- *
- * <p>New files have the mode 0600. On Windows, they inherit the directory's access control list.
- *
- * <p>Topic, cursor and group names never become file names, so the same names are valid everywhere.
- *
- * <p>A namespace is a directory. On macOS and Windows, {@code Wal.open} throws {@code ILLEGAL_NAME}
- * if it differs only in case from an existing namespace or from one of the log's own files, such as
- * {@code Journal}. Windows also refuses device names, such as {@code con} and {@code nul}, and
- * names that end in a dot.
- *
- * <p>On macOS and Windows, the log ignores {@code .DS_Store}, {@code Thumbs.db} and {@code
- * desktop.ini} in its directories.
  */
 enum Platform {
     LINUX,

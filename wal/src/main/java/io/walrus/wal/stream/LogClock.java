@@ -11,20 +11,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The system clock can be wrong for a moment, so it is read through a {@link SteadyClock}. Any
  * other clock is trusted, because applications and tests move their own clocks on purpose.
- *
- * <ul>
- *   <li>jumps ahead: New entries get the new time. Retention accepts it after ten minutes.
- *   <li>jumps back: For ten minutes, timestamps continue from the time before the jump.
- *   <li>is up to a minute earlier than the last timestamp: New entries repeat that timestamp.
- *   <li>is more than a minute earlier than the last timestamp: Timestamps follow the clock again,
- *       in a new file. Entries dated in the future expire together with the entries after them. If
- *       there are none, their age counts from when the running log first saw them. {@code
- *       offsetAtTime} skips them while their date is in the future.
- *   <li>is already ahead when the log opens: The log trusts it, so entries can expire early.
- * </ul>
- *
- * <p>A clock that you pass to {@code WalOptions.clock} is trusted immediately, so tests can advance
- * it.
  */
 public final class LogClock {
 

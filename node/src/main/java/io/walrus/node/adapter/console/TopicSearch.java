@@ -28,10 +28,6 @@ import java.util.stream.Collectors;
  * matches. When a partition is finished, the next one takes its place. The positions of the open
  * partitions fit in an address, so the node keeps no state between pages. The steps run one after
  * the other.
- *
- * <p>A search of all partitions divides these limits among up to 64 partitions at a time. Each page
- * is sorted by append time, but a later page can have newer matches from a partition that was
- * searched less far.
  */
 final class TopicSearch {
 

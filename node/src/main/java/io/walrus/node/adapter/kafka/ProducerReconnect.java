@@ -14,14 +14,6 @@ import org.apache.kafka.common.protocol.Errors;
  * the connection's traffic is forwarded, since the pause also delays its other partitions.
  *
  * <p>Any thread may call. The lock guards the counts of the current window.
- *
- * <p>To make a Java producer switch, the node throttles it for 250 ms and closes its connection.
- * The producer logs {@code Node N disconnected} at the {@code INFO} level, and the pause appears in
- * its throttle metrics. If its round trip to the node takes more than 100 ms, it may have to retry
- * a request.
- *
- * <p>Most clients switch to a new leader within seconds. Producers without idempotence and sarama's
- * producers switch at their next metadata refresh, and kafka-go's readers when they reconnect.
  */
 final class ProducerReconnect {
 

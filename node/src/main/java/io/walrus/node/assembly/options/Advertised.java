@@ -6,9 +6,6 @@ import io.walrus.text.HostPort;
  * An address under which others reach a port of this node, where that is not the one it listens on:
  * behind a forwarded port or another name.
  *
- * <p>If the Kafka port listens on {@code 0.0.0.0} or {@code ::}, a node advertises the host of
- * {@code --client-advertise} or {@code --client-host}, or else the name of the machine.
- *
  * @param host empty: the one that is listened on; an IPv6 address without brackets
  * @param port 0: the one that is listened on
  */

@@ -15,19 +15,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Reads the options of a node from environment variables.
- *
- * <ul>
- *   <li>Lists are separated by commas, switches are {@code true} or {@code false}, and an empty
- *       variable counts as unset.
- *   <li>If an option has two variables and both are set, the first one wins.
- *   <li>A port variable with a value such as {@code tcp://10.96.0.7:9092} is ignored, because
- *       Kubernetes injects those for services with names like {@code walrus-kafka}.
- *   <li>{@code WALRUS_CONFIG} and {@code WALRUS_LOG_FILE} are the defaults for {@code --config} and
- *       {@code --log-file}.
- * </ul>
- */
+/** Reads the options of a node from environment variables. */
 public final class OptionVariables {
 
     /**

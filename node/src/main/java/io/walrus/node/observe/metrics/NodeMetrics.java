@@ -38,18 +38,6 @@ import java.util.function.ToDoubleFunction;
  * The metrics of one node, and the page that Prometheus reads.
  *
  * <p>Any thread may count; counting takes no lock. {@link #page} looks at the disk and may block.
- *
- * <p>The series of a Kafka group's lag are absent while the end of any partition of the topic is
- * unknown. At the limit, the node reports the first groups by name.
- *
- * <p>An entry is counted once, when the leader acknowledges it. In a histogram, one append consists
- * of all the entries for one topic that arrived in one socket read. Each histogram comes with a
- * {@code …_seconds_max} gauge, which holds the largest value of the last few minutes. The node also
- * exports the standard {@code jvm_memory_*}, {@code jvm_threads_*}, {@code jvm_buffer_*}, {@code
- * system_cpu_*} and {@code process_*} metrics.
- *
- * <p>A partition's leader reports the lag of its cursors, and a group's coordinator reports the
- * group. The series of Kafka groups cover at most 10,000 committed offsets.
  */
 public final class NodeMetrics implements StorageObserver {
 

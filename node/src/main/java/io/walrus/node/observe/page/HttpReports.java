@@ -37,40 +37,7 @@ import java.util.stream.Stream;
  * <p>Any thread may call. Nothing is changed. {@link #metricsPage}, {@link #node} and {@link #live}
  * check the free disk space and may block for as long as that takes; cursors come as stages.
  *
- * <p>These paths report what one node knows, leads or coordinates:
- *
- * <ul>
- *   <li>{@code /api/v1/health}: The cluster's verdict, in the form of {@code HEALTH} without the
- *       counts of topics. The status is 200 for every verdict.
- *   <li>{@code /api/v1/session}: The {@code name} of the request's token, and {@code seesAll},
- *       which is true if the token covers every topic.
- *   <li>{@code /api/v1/node}: This node's readiness, lease, disk, log and last recovery.
- *   <li>{@code /api/v1/cluster}: The members and the state of Raft.
- *   <li>{@code /api/v1/topics}: All topics, with the number of partitions of each.
- *   <li>{@code /api/v1/topics/NAME}: One topic, or one partition such as {@code orders@2}, and its
- *       segments. Only the leader of an open segment knows its entry count. A topic with several
- *       partitions has totals instead of segments, and {@code partitionDetails} with the newest 100
- *       segments of its first 100 partitions.
- *   <li>{@code /api/v1/topics/NAME/entries?segment=1&offset=0}: Up to 100 entries from that place,
- *       and the {@code next} place. {@code NAME} must be a partition if the topic has several.
- *   <li>{@code /api/v1/cursors}: The shared and named cursors of the topics that this node leads,
- *       with their lag.
- *   <li>{@code /api/v1/groups}: The groups that this node coordinates, with their waiting, delayed,
- *       in-flight, overdue and dead-lettered entries, and the age of the oldest entry.
- *   <li>{@code /api/v1/kafka-groups}: The Kafka consumer groups that this node coordinates, with
- *       the committed offset (-1 if there is none), the end offset and the lag in each partition.
- *       The last two are missing for a partition whose leader does not answer within 2 seconds.
- *   <li>{@code /api/v1/events?after=0}: The last 1,000 events that this node has seen since it
- *       started.
- *   <li>{@code /api/v1/history}: Entries, bytes and latencies for each of the last 300 seconds.
- *   <li>{@code /api/v1/picture}: All of the above except the verdict, in one response.
- *   <li>{@code /api/v1/live}: The same response once per second, as server-sent events.
- * </ul>
- *
- * <p>An entry has its value in Base64, {@code appendedMillis} and, where they apply, {@code
- * topicOffset}, {@code key}, {@code headers}, {@code timestampMillis}, {@code notBeforeMillis} and
- * {@code nullValue}. The API returns the first 16 KiB of a value, up to 32 headers, and 1 KiB of
- * each key, header name and header value.
+ * <p>The paths are specified in {@code node/docs/http-api.md}.
  */
 public final class HttpReports {
 

@@ -12,10 +12,6 @@ import java.util.function.BiFunction;
 /**
  * Which replicas segments lack, by one view. A node that is away, draining or lagging is not
  * counted on: one more node that stops would leave too few.
- *
- * <p>A follower that lags more than 2 seconds behind in an open segment counts as a missing
- * replica. Only the leader of that segment can see the lag, so prefer the verdict to the counts of
- * a single node.
  */
 public final class LiveReplicas {
 

@@ -28,19 +28,6 @@ import javax.net.ssl.X509TrustManager;
  * <p>With an authority, clients and nodes must present a certificate that it issued, and a node's
  * must name its host. Without one, a node must hold the key of a certificate in this node's own
  * file, where issuers do not count, and clients present nothing.
- *
- * <p>What a problem causes:
- *
- * <ul>
- *   <li>A file is missing, unreadable or damaged. At startup: error. At a reload: refused.
- *   <li>The key is encrypted, or matches no certificate in the file. At startup: error. At a
- *       reload: refused.
- *   <li>The certificate has expired or is not valid yet. At startup: error with {@code --tls-ca},
- *       otherwise a warning. At a reload: refused, unless it is already in use.
- *   <li>The node's own {@code --tls-ca} does not accept its certificate for both servers and
- *       clients. At startup: warning. At a reload: refused, unless the files in use have the same
- *       problem.
- * </ul>
  */
 public final class TlsSettings {
 

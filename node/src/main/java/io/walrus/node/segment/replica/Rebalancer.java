@@ -40,27 +40,6 @@ import java.util.stream.Stream;
  *
  * <p>Thread-safe; nothing blocks. Segments and leadership each have one round at a time, so that a
  * long copy does not delay the leadership.
- *
- * <p>Sealed segments move until every node uses the same fraction of its available space, so a disk
- * with twice the room takes twice the data. A segment is copied before its old replica is dropped,
- * so it never has too few replicas because of a move. The old files are deleted within about 10
- * seconds. Open segments do not move, and neither does a segment that is larger than the difference
- * between the nodes.
- *
- * <p>Leadership moves until every node leads the same number of partitions, whatever their traffic.
- * Each node hands over at most 256 partitions every 10 seconds. Idle partitions go first, which no
- * client notices, while the writers of a busy one see a short pause. A busy partition that has
- * rolled over in the last minute is not moved to balance the cluster as a whole.
- *
- * <p>Rebalancing pauses in these situations:
- *
- * <ul>
- *   <li>A node has failed, and has been down for less than five minutes.
- *   <li>A node has joined, left, stopped or returned since the last check. Checks are 10 seconds
- *       apart ({@code monitorMillis}).
- *   <li>Segments with too few replicas are being repaired. If that takes more than five minutes,
- *       the nodes that have no repairs to do continue.
- * </ul>
  */
 public final class Rebalancer {
     private static final System.Logger LOG = System.getLogger(Rebalancer.class.getName());

@@ -43,15 +43,6 @@ import java.util.function.Supplier;
  * restored if this node finds all of its current generation in its log.
  *
  * <p>Thread-safe; nothing blocks. The lock guards the queues and their counters.
- *
- * <p>A lower number applies from the next segment, and rebalancing removes the extra replicas of
- * older ones. A higher number applies within 20 seconds. An open segment with a single replica is
- * rolled over at once when you raise the number or a second node joins; the command waits up to 5
- * seconds for that.
- *
- * <p>Older segments with too few replicas are copied in the background. Each node receives two
- * large segments or up to 512 small ones at a time, at up to 40 MiB per second in total. A copy
- * that fails is retried later, and {@code walrus cluster health} shows the progress.
  */
 final class ReplicaRepair {
 

@@ -21,21 +21,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * What a rule removes from a topic at one moment. Pure.
  *
- * <p>To keep segments small enough, retention seals the open segment once that segment reaches a
- * quarter of a limit, even if the topic is idle. A topic therefore usually holds up to 25% more
- * than its limit. It can hold much more in these cases:
- *
- * <ul>
- *   <li>A segment was written before the rule was set, or grew quickly between two checks. It stays
- *       until the newer segments fill the limit.
- *   <li>{@code --keep-unread} is the only rule. The open segment is then sealed one hour after its
- *       first entry, provided that all readers have read it.
- *   <li>A stalled reader has caused the topic to accumulate 64 or more segments. Further segments
- *       grow to their full size.
- * </ul>
- *
- * <p>Only sealed segments are compressed and compacted. The open segment is therefore also sealed
- * at the age that its {@link SegmentLimits} set, or after an hour if it is worth compressing.
+ * <p>Only sealed segments are compressed and compacted. The open segment is therefore sealed at the
+ * age that its {@link SegmentLimits} set, or after an hour if it is worth compressing.
  *
  * @param before the first segment that stays
  * @param segments how many are removed

@@ -22,19 +22,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Any thread may call, and nothing blocks. The lock guards the fields that are not volatile, and
  * is never held during a call to the log or a listener.
- *
- * <ul>
- *   <li>A write or sync fails., At once.: When you restart the node.
- *   <li>The disk has less than 8 MiB free, or a quota is used up., Within a second of a write, and
- *       within 10 seconds on an idle node.: When there is space. The node leads again once 16 MiB
- *       are free.
- *   <li>The disk hangs., After 5 seconds in which the log waits and no sync completes, and up to 10
- *       seconds later on a node without appends.: When the disk answers.
- * </ul>
- *
- * <p>Consumers keep working on a full disk, because 4 MiB are reserved for their cursors. Another
- * 256 KiB are reserved for metadata. If that reserve runs out, the node logs a warning, gives up
- * its lease and catches up later. To start, a node needs room for a few small files.
  */
 public final class DiskWatch {
 

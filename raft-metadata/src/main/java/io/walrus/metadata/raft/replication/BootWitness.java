@@ -18,19 +18,6 @@ import java.util.stream.Stream;
  * boot; it is recognised if its Raft log lacks committed entries that it confirmed to this member.
  *
  * <p>Any thread. The instance's lock guards the maps.
- *
- * <p>A copy of a stopped node is recognised by every node that has seen the original start again
- * since the copy was made, even after that node's own restart. Nodes that have been down since
- * then, or that were restored from copies of the same time, cannot recognise it. If they form a
- * majority with the copy, it serves requests until it meets a node that does. It then exits with
- * code 1 and joins as a new store at its next start.
- *
- * <p>A copy of a running node, such as a file system snapshot, is recognised in the same way if the
- * original was restarted afterwards. Otherwise, only the metadata leader can recognise it, and only
- * if the original confirmed later metadata and the leader has not restarted since. An unrecognised
- * copy never resumes writing a segment, but it may lack entries that it has confirmed. Before you
- * start such a copy in a running cluster, move its {@code metadata/} out of the directory and add
- * {@code --join}.
  */
 public final class BootWitness {
     private static final int GREETINGS_MAX = 1_024;

@@ -13,24 +13,7 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/**
- * The rows of Metadata and of the administrative APIs.
- *
- * <p>The leader is always the first replica, so ElectLeaders finds no election to hold.
- *
- * <p>DescribeLogDirs reports the segments that each broker holds. A broker can hold older segments
- * of a partition without being one of its current replicas.
- *
- * <p>Metadata lists the live replicas of the newest segment as in sync. A drained node counts as
- * offline, like a Kafka broker during a controlled shutdown, but still answers its clients.
- *
- * <p>A node that cannot reach a majority lists every member as a broker, and refers its clients to
- * the others in turn.
- *
- * <p>Every broker names itself as the controller. DescribeQuorum shows the real Raft leader, with
- * the learners as observers. Brokers report no {@code metadata.version}, so kafka-ui shows their
- * version as unknown.
- */
+/** The rows of Metadata and of the administrative APIs. */
 public final class AdminApis {
 
     private final MetadataApi metadata;

@@ -43,39 +43,6 @@ import org.jspecify.annotations.Nullable;
  * three of them. The native protocol can change that rule too, so the rule has the last word when
  * the configs are described. A value that cannot take effect is accepted, because Kafka Streams and
  * MirrorMaker set such values on their own, and is reported in the log.
- *
- * <ul>
- *   <li>{@code retention.ms}, {@code retention.bytes}: They set the topic's retention rule, and
- *       show the rule if it was set in another way. The default is the cluster's rule, which
- *       initially keeps everything; Kafka's default is seven days.
- *   <li>{@code cleanup.policy}: With {@code compact} alone, the topic keeps the latest record of
- *       each key, even if the cluster has a retention rule. With {@code compact,delete}, the
- *       retention limits apply too. In both cases, a record without a key is refused. Clients
- *       neither see nor set {@link TopicSettings#COMPACTION_ENABLED}, so MirrorMaker does not copy
- *       it.
- *   <li>{@code compression.type}: With {@code uncompressed}, sealed segments are left as they are.
- *       With any other value, they are compressed with zstd.
- *   <li>{@code max.message.bytes}: A batch that is larger as it is sent, after compression, is
- *       refused. The default is {@code frameBytesMax} plus 12 bytes, which is Kafka's 1,048,588.
- *       Unless the config is set, a larger batch is accepted too if none of its records exceeds the
- *       default.
- *   <li>{@code message.timestamp.type}: With {@code LogAppendTime}, the time of the append replaces
- *       the producer's timestamp. The producer is told that time, or the current time if the node
- *       cannot read the batch back within two seconds.
- *   <li>{@code message.timestamp.before.max.ms}, {@code message.timestamp.after.max.ms}: A record
- *       whose timestamp is further in the past or in the future is refused. By default, only the
- *       future is limited, to one hour.
- *   <li>{@code min.insync.replicas}: With {@code acks=all}, a batch fails with {@code
- *       NOT_ENOUGH_REPLICAS} while fewer replicas are live. A batch always needs a majority, and
- *       never waits for more.
- *   <li>{@code segment.bytes}, {@code segment.ms}, {@code segment.jitter.ms}: A segment is rolled
- *       over at this uncompressed size, or by the first append after this age. They apply while the
- *       partition has fewer than 256 segments, and the node logs when it reaches that number. By
- *       default, the node's {@code segmentBytesMax} applies, and age does not count.
- * </ul>
- *
- * <p>An unknown name fails with {@code INVALID_CONFIG}. The documentation in DescribeConfigs says
- * why a config has no effect.
  */
 final class TopicConfigs {
 

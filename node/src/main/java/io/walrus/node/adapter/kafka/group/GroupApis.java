@@ -10,12 +10,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/**
- * The APIs of consumer groups. There is one instance per node.
- *
- * <p>A request names at most 50,000 groups. A regular expression has at most 2,000 characters, and
- * 200,000 once its counted repetitions are expanded.
- */
+/** The APIs of consumer groups. There is one instance per node. */
 public final class GroupApis implements AutoCloseable {
 
     private final Coordinators coordinators;
