@@ -26,6 +26,8 @@ final class NodeParts {
         SERVICES,
         /** After the services, whose last replies still go out through the client port. */
         LISTENERS,
+        /** After the listeners, whose last requests it routes. */
+        ROUTING,
         STORAGE
     }
 

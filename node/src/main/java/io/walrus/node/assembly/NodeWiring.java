@@ -17,7 +17,6 @@ import io.walrus.node.adapter.tcp.LocalTransport;
 import io.walrus.node.adapter.tcp.LocalVerticle;
 import io.walrus.node.adapter.tcp.ProtocolVerticle;
 import io.walrus.node.assembly.data.DataPlaneWiring;
-import io.walrus.node.assembly.maintenance.RoutingVerticle;
 import io.walrus.node.assembly.membership.Polling;
 import io.walrus.node.assembly.membership.RaftMembershipChanges;
 import io.walrus.node.assembly.options.OptionRules;
@@ -28,6 +27,7 @@ import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.observe.status.ReplicaSentence;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.routing.RoutingOptions;
+import io.walrus.node.routing.RoutingVerticle;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.security.PeerToken;
@@ -55,17 +55,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
  * Creates the parts of one node, in the order in which they need each other: storage (which locks
  * the directory), metadata, routing, and the client port last; and takes them down in the opposite
- * order, but for the client port, on which routing still answers.
+ * order.
  */
 public final class NodeWiring {
-    private static final long CURSORS_MILLIS_MAX = 2_000;
 
     private static final System.Logger LOG = System.getLogger(NodeWiring.class.getName());
     private static final long LEASE_SYNC_MILLIS = 100;
@@ -91,9 +89,8 @@ public final class NodeWiring {
     private volatile Future<RaftMetadata> starting = Future.succeededFuture();
     private volatile RaftMetadata metadata;
     private final Promise<Void> left = Promise.promise();
-    private volatile DataPlaneWiring plane;
+    private volatile RoutingVerticle routing;
     private volatile RaftMembershipChanges membership;
-    private volatile PeerLinks peers;
     private volatile SegmentStore store;
     private volatile LocalVerticle local;
     private volatile ReservedPort reservedPort;
@@ -153,7 +150,7 @@ public final class NodeWiring {
                 .compose(opened -> startMetadata().recover(this::rejoinIfOutdated))
                 .compose(started -> folders.stamp(metadata))
                 .compose(stamped -> startRouting())
-                .compose(routing -> openForThisProcess())
+                .compose(routed -> openForThisProcess())
                 .compose(opened -> openClientPort())
                 .compose(opened -> openKafkaPort())
                 .onSuccess(
@@ -171,9 +168,7 @@ public final class NodeWiring {
         }
         console.secure(changed).onFailure(failure -> keepsEarlier("HTTP", failure));
         kafka.secure(changed).onFailure(failure -> keepsEarlier("Kafka", failure));
-        if (peers != null) {
-            peers.reconnect();
-        }
+        peers().ifPresent(PeerLinks::reconnect);
     }
 
     private static void keepsEarlier(String port, Throwable failure) {
@@ -216,7 +211,7 @@ public final class NodeWiring {
                                 OptionRules.parseStorage(options.storage()),
                                 PackOptions.at(options.compressionRate())),
                         leasedWrites,
-                        segment -> console.timed(plane.rollOver(segment)),
+                        segment -> console.timed(plane().rollOver(segment)),
                         console.storageObserver(),
                         scheduler);
         var verticle =
@@ -311,8 +306,11 @@ public final class NodeWiring {
         }
         return listening.onSuccess(
                 all ->
-                        peers.replicateOn(
-                                listeners.stream().map(ProtocolVerticle::eventLoop).toList()));
+                        peers().orElseThrow()
+                                .replicateOn(
+                                        listeners.stream()
+                                                .map(ProtocolVerticle::eventLoop)
+                                                .toList()));
     }
 
     static int listenersPerPort() {
@@ -413,25 +411,21 @@ public final class NodeWiring {
     }
 
     private Future<Void> startRouting() {
-        var routing =
+        var routingOptions =
                 new RoutingOptions(
                         options.rpcTimeoutMillis(),
                         LEASE_SYNC_MILLIS,
                         options.monitorMillis(),
                         options.topicsMax(),
                         OptionRules.readRule(options.reads()));
-        String peerToken = peerToken();
-        peers =
-                new PeerLinks(
-                        vertx,
-                        new PeerOptions(
-                                peerToken,
-                                PEER_CONNECTIONS_PER_LOOP,
-                                (int) options.rpcTimeoutMillis(),
-                                PEER_CONNECT_MILLIS,
-                                options.frameBytesMax(),
-                                tls::forPeers),
-                        scheduler);
+        var peerOptions =
+                new PeerOptions(
+                        peerToken(),
+                        PEER_CONNECTIONS_PER_LOOP,
+                        (int) options.rpcTimeoutMillis(),
+                        PEER_CONNECT_MILLIS,
+                        options.frameBytesMax(),
+                        tls::forPeers);
         var balance =
                 new BalanceOptions(
                         options.zone(),
@@ -440,25 +434,40 @@ public final class NodeWiring {
         if (balance.needsOperations()) {
             Upgrades.requireForPlacement(metadata, scheduler);
         }
-        plane =
-                new DataPlaneWiring(
-                        metadata.holder(),
-                        Upgrades.guard(metadata),
-                        store,
-                        peers,
-                        leasedWrites,
-                        routing,
-                        metadata::liveNodes,
+        routing =
+                new RoutingVerticle(
+                        metadata,
+                        routingOptions,
+                        peerOptions,
                         scheduler,
-                        memory,
-                        balance,
-                        () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()));
-        membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane);
+                        peers -> newPlane(peers, routingOptions, balance));
+        return parts.deploy(
+                        outOfMemory.watched(routing),
+                        ThreadingModel.EVENT_LOOP,
+                        NodeParts.Stage.ROUTING)
+                .compose(deployed -> startMembership());
+    }
+
+    private DataPlaneWiring newPlane(
+            PeerLinks peers, RoutingOptions routingOptions, BalanceOptions balance) {
+        return new DataPlaneWiring(
+                metadata.holder(),
+                Upgrades.guard(metadata),
+                store,
+                peers,
+                leasedWrites,
+                routingOptions,
+                metadata::liveNodes,
+                scheduler,
+                memory,
+                balance,
+                () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()));
+    }
+
+    private Future<Void> startMembership() {
+        membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane());
         membership.left().onSuccess(left::tryComplete);
-        return deploy(
-                        new RoutingVerticle(plane.maintenance(), metadata, routing, scheduler),
-                        ThreadingModel.EVENT_LOOP)
-                .mapEmpty();
+        return Future.succeededFuture();
     }
 
     /** Can be computed only with the cluster's id and secret. */
@@ -477,13 +486,13 @@ public final class NodeWiring {
     }
 
     private Future<Void> openClientPort() {
-        console.serving(plane, scheduler);
+        console.serving(plane(), scheduler);
         ReplicaSentence.adviceFor(metadata.view())
                 .ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));
         var open =
                 new ProtocolVerticle.Services(
-                        plane.dataPlane(),
-                        plane.verbs(),
+                        plane().dataPlane(),
+                        plane().verbs(),
                         new NodeReports(
                                 server(),
                                 metadata::view,
@@ -504,7 +513,7 @@ public final class NodeWiring {
         var node =
                 new KafkaFrontEnd.Node(
                         metadata.holder(),
-                        plane,
+                        plane(),
                         Upgrades.guard(metadata),
                         metadata::liveNodes,
                         scheduler,
@@ -541,18 +550,9 @@ public final class NodeWiring {
                 .otherwiseEmpty();
     }
 
-    /**
-     * Stores the at-least-once cursors, and never fails. A stop does this first, while other nodes
-     * that stop too can still confirm it, and again after the last read.
-     */
+    /** See {@link RoutingVerticle#storeCursors}. */
     public Future<Void> storeCursors() {
-        if (plane == null) {
-            return Future.succeededFuture();
-        }
-        CompletableFuture<Void> stored = plane.maintenance().storeCursors().toCompletableFuture();
-        return Future.fromCompletionStage(
-                        stored.orTimeout(CURSORS_MILLIS_MAX, TimeUnit.MILLISECONDS))
-                .otherwiseEmpty();
+        return routing == null ? Future.succeededFuture() : routing.storeCursors();
     }
 
     private Future<String> deploy(Deployable verticle, ThreadingModel model) {
@@ -564,25 +564,25 @@ public final class NodeWiring {
         MemoryAudit.beforeStop(memory);
         isStopping = true;
         services.tryFail("the node is stopping");
-        if (plane != null) {
-            plane.maintenance().stopWaiting();
+        if (routing != null) {
+            routing.stopWaiting();
         }
         security.stop();
         outOfMemory.stop();
         vertx.cancelTimer(diskTimer);
         return parts.stop(NodeParts.Stage.SERVICES)
+                .eventually(this::stopMaintenance)
                 .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
                 .eventually(this::releaseClientPort)
                 .eventually(kafka::close)
-                .eventually(this::storeCursors)
-                .eventually(this::closePeers)
+                .eventually(() -> parts.stop(NodeParts.Stage.ROUTING))
                 .eventually(this::stopMetadata)
                 .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
                 .andThen(stopped -> scheduler.close());
     }
 
-    private Future<Void> closePeers() {
-        return peers == null ? Future.succeededFuture() : peers.close();
+    private Future<Void> stopMaintenance() {
+        return routing == null ? Future.succeededFuture() : routing.stopMaintenance();
     }
 
     /** A start in progress must be cancelled, or it would go on without end. */
@@ -598,11 +598,15 @@ public final class NodeWiring {
 
     /** Known as soon as the node routes; before, and after its end, nobody is asked. */
     public Optional<DataPlaneWiring> dataPlane() {
-        return Optional.ofNullable(services.future().succeeded() && !isStopping ? plane : null);
+        return services.future().succeeded() && !isStopping ? routing.plane() : Optional.empty();
+    }
+
+    private DataPlaneWiring plane() {
+        return routing.plane().orElseThrow();
     }
 
     Optional<PeerLinks> peers() {
-        return Optional.ofNullable(peers);
+        return routing == null ? Optional.empty() : routing.peers();
     }
 
     public int httpPort() {

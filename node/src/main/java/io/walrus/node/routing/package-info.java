@@ -6,6 +6,8 @@
  * io.walrus.node.routing.RoutedDataPlane} sends typed calls the same way. What another node has
  * forwarded is never forwarded again.
  *
+ * <p>{@link io.walrus.node.routing.RoutingVerticle} creates the routing and closes it.
+ *
  * <p>This package is internal and can change in any release.
  */
 package io.walrus.node.routing;

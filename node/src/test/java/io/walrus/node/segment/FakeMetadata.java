@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /** The real rules of the metadata without a cluster, and with an unreliable way to them. */
@@ -31,6 +32,7 @@ public final class FakeMetadata implements MetadataService {
     }
 
     private final List<MetadataCommand> proposed = new ArrayList<>();
+    private final AtomicInteger closedSubscriptions = new AtomicInteger();
     private ClusterMetadata state = ClusterMetadata.EMPTY;
     private volatile ClusterMetadata view = state;
     private Way way = Way.GOOD;
@@ -115,6 +117,10 @@ public final class FakeMetadata implements MetadataService {
 
     @Override
     public Subscription onChange(Consumer<ViewChange> listener) {
-        return () -> {};
+        return closedSubscriptions::incrementAndGet;
+    }
+
+    public int closedSubscriptions() {
+        return closedSubscriptions.get();
     }
 }
