@@ -1,9 +1,9 @@
 package io.walrus.cli.backup;
 
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.Command;
@@ -16,11 +16,8 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.UUID;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code walrus backup DIR}: adds a snapshot of a running cluster to a directory, or verifies the
@@ -29,7 +26,6 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "backup",
         description = "Back up the whole cluster into a directory, or verify a backup.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Each run adds a snapshot of all topics with their entries, cursors, groups and settings. The cluster keeps running. Snapshots share their data, so a run copies only new entries. It never changes or deletes an earlier snapshot.",
@@ -38,10 +34,7 @@ import picocli.CommandLine.Spec;
         })
 @SuppressWarnings("NullAway.Init")
 public // picocli sets the fields.
-final class CreateBackupCommand implements Runnable {
-
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+final class CreateBackupCommand extends ServerCommand implements Runnable {
 
     @Parameters(
             paramLabel = "DIR",
@@ -75,15 +68,12 @@ final class CreateBackupCommand implements Runnable {
     @Override
     public void run() {
         for (String option : List.of("--skip-lost", "--repair", "--allow-other-cluster")) {
-            if (verifies && spec.findOption(option).<Boolean>getValue()) {
-                throw new CommandLine.ParameterException(
-                        spec.commandLine(),
-                        option + " cannot be used with --verify, which makes no backup");
+            if (verifies && spec().findOption(option).<Boolean>getValue()) {
+                throw usageError(option + " cannot be used with --verify, which makes no backup");
             }
         }
-        WalrusCommand root = WalrusCommand.rootOf(spec);
         try {
-            warnOfLostSegments(root, verifies ? verify(root) : backUp(root));
+            warnOfLostSegments(root(), verifies ? verify(root()) : backUp(root()));
         } catch (IOException failure) {
             throw new CliFailure(
                     ExitCode.REFUSED,
@@ -110,7 +100,7 @@ final class CreateBackupCommand implements Runnable {
     }
 
     private BackupManifest backUp(WalrusCommand root) throws IOException {
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        ServerConnection connection = connect();
         connection.call(new Command.Hello());
         // A reply holds at least one whole batch, which may exceed the limit for requests.
         try (var directory = BackupDirectory.forWriting(dir);

@@ -1,10 +1,10 @@
 package io.walrus.cli.backup;
 
 import io.walrus.cli.backup.BackupManifest.Part;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.Command;
@@ -16,17 +16,13 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus restore DIR}: fills an empty cluster from a snapshot, or adds topics from one. */
 @CommandLine.Command(
         name = "restore",
         description = "Restore a whole backup into an empty cluster, or single topics into any.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "The cluster may have any number of nodes. The backup is verified before anything changes, and its topics appear together at the end. If the restore is interrupted, run the same command again to resume it.",
@@ -37,10 +33,7 @@ import picocli.CommandLine.Spec;
         })
 @SuppressWarnings("NullAway.Init")
 public // picocli sets the fields.
-final class RestoreBackupCommand implements Runnable {
-
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+final class RestoreBackupCommand extends ServerCommand implements Runnable {
 
     @Parameters(
             arity = "0..1",
@@ -81,36 +74,33 @@ final class RestoreBackupCommand implements Runnable {
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
         RestoredTopics chosen = chosenTopics();
         if (aborts) {
-            abort(root);
+            abort(root());
         } else if (dir == null) {
             throw new CommandLine.MissingParameterException(
-                    spec.commandLine(),
-                    spec.positionalParameters().get(0),
+                    commandLine(),
+                    spec().positionalParameters().get(0),
                     "Missing required parameter: 'DIR'");
         } else {
-            restore(root, dir, chosen);
+            restore(root(), dir, chosen);
         }
     }
 
     private RestoredTopics chosenTopics() {
-        CommandLine command = spec.commandLine();
+        CommandLine command = commandLine();
         List<String> given = Objects.requireNonNullElse(topics, List.of());
         if (newName != null && given.size() != 1) {
-            throw new CommandLine.ParameterException(
-                    command, "--as requires exactly one --topic, got " + given.size());
+            throw usageError("--as requires exactly one --topic, got " + given.size());
         }
         if (keepsAll && given.isEmpty()) {
-            throw new CommandLine.ParameterException(command, "--keep-all requires --topic");
+            throw usageError("--keep-all requires --topic");
         }
         var names = new TreeMap<String, String>();
         for (String topic : given) {
             String name = WalrusCommand.topic(command, Objects.requireNonNullElse(newName, topic));
             if (BackupManifest.isInternal(name)) {
-                throw new CommandLine.ParameterException(
-                        command, name + " is reserved for the state of groups; use another name");
+                throw usageError(name + " is reserved for the state of groups; use another name");
             }
             names.put(WalrusCommand.topic(command, topic), name);
         }
@@ -118,7 +108,7 @@ final class RestoreBackupCommand implements Runnable {
     }
 
     private void abort(WalrusCommand root) {
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        ServerConnection connection = connect();
         FrameLimit limit = FrameLimit.of(connection.call(new Command.Hello()));
         try (var calls = new BackupCalls(connection, limit)) {
             root.writeLine(
@@ -130,7 +120,7 @@ final class RestoreBackupCommand implements Runnable {
 
     private void restore(WalrusCommand root, Path from, RestoredTopics chosen) {
         try (var directory = BackupDirectory.forReading(from)) {
-            ServerConnection connection = root.connect(spec.commandLine(), server);
+            ServerConnection connection = connect();
             FrameLimit limit = FrameLimit.of(connection.call(new Command.Hello()));
             try (var calls = new BackupCalls(connection, limit)) {
                 report(

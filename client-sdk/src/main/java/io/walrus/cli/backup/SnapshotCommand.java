@@ -2,7 +2,7 @@ package io.walrus.cli.backup;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.command.Subcommand;
 import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.input.Limits;
 import io.walrus.cli.output.CliFailure;
@@ -22,10 +22,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code walrus snapshot}: lists and deletes the snapshots of a backup. These are not subcommands
@@ -34,7 +32,6 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "snapshot",
         description = "List, prune and delete the snapshots in a backup directory.",
-        mixinStandardHelpOptions = true,
         subcommands = {
             SnapshotCommand.ListSnapshots.class,
             SnapshotCommand.Prune.class,
@@ -42,24 +39,15 @@ import picocli.CommandLine.Spec;
         })
 @SuppressWarnings("NullAway.Init")
 public // picocli sets the fields.
-final class SnapshotCommand implements Runnable {
+final class SnapshotCommand extends Subcommand.Parent {
 
     private static final String DIR = "The directory that 'walrus backup' wrote.";
 
-    @Spec private CommandSpec spec;
-
-    @Override
-    public void run() {
-        throw WalrusCommand.subcommandMissing(spec);
-    }
-
     @CommandLine.Command(
             name = "list",
-            description = "List the snapshots, oldest first. This needs no cluster.",
-            mixinStandardHelpOptions = true)
-    static final class ListSnapshots implements Runnable {
+            description = "List the snapshots, oldest first. This needs no cluster.")
+    static final class ListSnapshots extends Subcommand implements Runnable {
 
-        @Spec private CommandSpec spec;
         @Mixin private FormatOption output;
 
         @Parameters(paramLabel = "DIR", description = DIR)
@@ -88,8 +76,7 @@ final class SnapshotCommand implements Runnable {
                         ExitCode.REFUSED,
                         "cannot read %s: %s".formatted(dir, BackupFiles.reason(failure)));
             }
-            WalrusCommand.rootOf(spec)
-                    .writeLine(output.format() == OutputFormat.JSON ? json.encode() : table.text());
+            root().writeLine(output.format() == OutputFormat.JSON ? json.encode() : table.text());
         }
 
         private static void add(
@@ -116,9 +103,7 @@ final class SnapshotCommand implements Runnable {
     }
 
     /** What the commands that delete snapshots have in common. */
-    abstract static class Deletion implements Runnable {
-
-        @Spec CommandSpec spec;
+    abstract static class Deletion extends Subcommand implements Runnable {
 
         @Parameters(index = "0", paramLabel = "DIR", description = DIR)
         private Path dir;
@@ -140,8 +125,7 @@ final class SnapshotCommand implements Runnable {
         public void run() {
             checkOptions();
             if (!isMeant && !isDryRun) {
-                throw new CommandLine.ParameterException(
-                        spec.commandLine(),
+                throw usageError(
                         "this permanently deletes snapshots; add --dry-run to see which, or --yes to confirm");
             }
             try (var directory =
@@ -150,8 +134,7 @@ final class SnapshotCommand implements Runnable {
                 List<Integer> numbers = choose(run);
                 int kept = directory.numbers().size() - numbers.size();
                 long freed = run.delete(numbers, isDryRun);
-                WalrusCommand.rootOf(spec)
-                        .writeLine(
+                root().writeLine(
                                 (isDryRun
                                                 ? "Would delete %s, keep %d and free %s."
                                                 : "Deleted %s, kept %d and freed %s.")
@@ -171,7 +154,6 @@ final class SnapshotCommand implements Runnable {
     @CommandLine.Command(
             name = "prune",
             description = "Delete old snapshots, and the data that only they use.",
-            mixinStandardHelpOptions = true,
             footer = {
                 "",
                 "A snapshot is kept if either option keeps it. The newest one is always kept."
@@ -194,18 +176,16 @@ final class SnapshotCommand implements Runnable {
         @Override
         void checkOptions() {
             if (count == null && age == null) {
-                throw new CommandLine.ParameterException(
-                        spec.commandLine(),
+                throw usageError(
                         "specify what to keep, with --keep-last N, --keep-within AGE or both");
             }
             if (count != null) {
-                Limits.check(spec.commandLine(), "--keep-last", count, 1, Integer.MAX_VALUE);
+                Limits.check(commandLine(), "--keep-last", count, 1, Integer.MAX_VALUE);
             }
             // Someone who types 30 means days, but a number alone is read as seconds.
-            var typed = spec.findOption("--keep-within").originalStringValues();
+            var typed = spec().findOption("--keep-within").originalStringValues();
             if (age != null && typed.get(typed.size() - 1).matches("[0-9]+")) {
-                throw new CommandLine.ParameterException(
-                        spec.commandLine(),
+                throw usageError(
                         "--keep-within requires a unit, such as 30d or 12h, got "
                                 + typed.get(typed.size() - 1));
             }
@@ -222,8 +202,7 @@ final class SnapshotCommand implements Runnable {
 
     @CommandLine.Command(
             name = "delete",
-            description = "Delete the given snapshots, and the data that only they use.",
-            mixinStandardHelpOptions = true)
+            description = "Delete the given snapshots, and the data that only they use.")
     static final class Delete extends Deletion {
 
         @Parameters(

@@ -1,6 +1,6 @@
 package io.walrus.cli.bench;
 
-import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.Limits;
 import io.walrus.cli.load.LoadOptions;
@@ -8,17 +8,13 @@ import io.walrus.protocol.Command;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus bench get TOPIC}. */
 @CommandLine.Command(
         name = "get",
         description = "Measure how fast entries are consumed from a topic's shared cursor.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "The benchmark consumes the entries, so other readers of the shared cursor"
@@ -26,11 +22,8 @@ import picocli.CommandLine.Spec;
             "The exit code is 1 if a request fails or --verify finds a problem.",
             "A put that failed or got no reply may leave a gap, which --verify reports as a lost entry."
         })
-final class BenchGetCommand implements Callable<Integer> {
+final class BenchGetCommand extends ServerCommand implements Callable<Integer> {
 
-    @ParentCommand private BenchCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private BenchOptions bench;
 
     @Parameters(paramLabel = "TOPIC", description = "The topic to read from.")
@@ -52,28 +45,22 @@ final class BenchGetCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        CommandLine command = spec.commandLine();
+        CommandLine command = commandLine();
         Limits.check(command, "--batch", batch, 1, Command.BATCH_ENTRIES_MAX);
         LoadOptions load = bench.load(command, topic, 0, batch, isVerified);
-        TopicPartitions partitions =
-                TopicPartitions.of(group.root().connect(command, server), load.topic());
+        TopicPartitions partitions = TopicPartitions.of(connect(), load.topic());
         if (isVerified && partitions.isSeveral()) {
-            throw new CommandLine.ParameterException(
-                    command,
+            throw usageError(
                     "--verify checks for gaps and order, which exist only within a partition, but %s has %d; run 'bench put' and 'bench get' on one, such as %s@0"
                             .formatted(topic, partitions.count(), topic));
         }
-        try (BenchRun run =
-                new BenchRun(
-                        group.root(), group.root().clientOptions(command, server), load, "get")) {
+        try (BenchRun run = new BenchRun(root(), clientOptions(), load, "get")) {
             BenchReport report = new BenchReport("gets", run.measure(), load);
             if (isVerified) {
                 report.add("verified", run.load().taken().findings());
             }
-            group.root()
-                    .writeLine(
-                            report.text(bench.format(), group.root().streams().outShowsBlocks()));
-            return report.exitCode(group.root());
+            root().writeLine(report.text(bench.format(), root().streams().outShowsBlocks()));
+            return report.exitCode(root());
         }
     }
 }

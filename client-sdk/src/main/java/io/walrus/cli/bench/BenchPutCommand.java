@@ -1,7 +1,7 @@
 package io.walrus.cli.bench;
 
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.Limits;
@@ -16,25 +16,18 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus bench put TOPIC}. */
 @CommandLine.Command(
         name = "put",
         description = "Measure how fast entries are appended to a topic.",
-        mixinStandardHelpOptions = true,
         footer = {"", "The exit code is 1 if a request fails or --verify finds a problem."})
-final class BenchPutCommand implements Callable<Integer> {
+final class BenchPutCommand extends ServerCommand implements Callable<Integer> {
 
     private static final int VERIFIED_BYTES_MIN = 20;
 
-    @ParentCommand private BenchCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private BenchOptions bench;
 
     @Parameters(
@@ -58,7 +51,7 @@ final class BenchPutCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        CommandLine command = spec.commandLine();
+        CommandLine command = commandLine();
         Limits.check(
                 command,
                 isVerified ? "--size with --verify" : "--size",
@@ -66,7 +59,7 @@ final class BenchPutCommand implements Callable<Integer> {
                 isVerified ? VERIFIED_BYTES_MIN : 0,
                 FrameParser.FRAME_BYTES_MAX);
         LoadOptions load = bench.load(command, topic, size, 1, isVerified);
-        ServerConnection connection = group.root().connect(command, server);
+        ServerConnection connection = connect();
         connection.call(new Command.Register(Partition.of(load.topic()).topic()));
         Map<String, Place> starts = new LinkedHashMap<>();
         if (isVerified) {
@@ -75,15 +68,12 @@ final class BenchPutCommand implements Callable<Integer> {
                     connection.client()::end,
                     starts::put);
         }
-        try (BenchRun run =
-                new BenchRun(
-                        group.root(), group.root().clientOptions(command, server), load, "put")) {
+        try (BenchRun run = new BenchRun(root(), clientOptions(), load, "put")) {
             BenchReport report = new BenchReport("puts", run.measure(), load);
             if (isVerified && run.load().isStopped()) {
-                group.root().note("Skipping verification because the benchmark was interrupted.");
+                root().note("Skipping verification because the benchmark was interrupted.");
             } else if (isVerified) {
-                group.root()
-                        .note(
+                root().note(
                                 starts.size() == 1
                                         ? "Verifying the entries, starting at "
                                                 + starts.get(load.topic())
@@ -95,10 +85,8 @@ final class BenchPutCommand implements Callable<Integer> {
                         ServerConnection.await(
                                 ReadBack.run(connection.client(), starts, run.load().account())));
             }
-            group.root()
-                    .writeLine(
-                            report.text(bench.format(), group.root().streams().outShowsBlocks()));
-            return report.exitCode(group.root());
+            root().writeLine(report.text(bench.format(), root().streams().outShowsBlocks()));
+            return report.exitCode(root());
         }
     }
 }

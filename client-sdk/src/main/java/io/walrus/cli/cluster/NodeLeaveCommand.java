@@ -1,17 +1,13 @@
 package io.walrus.cli.cluster;
 
-import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus node leave}. */
 @CommandLine.Command(
@@ -21,9 +17,8 @@ import picocli.CommandLine.Spec;
             "The node first hands over its leadership and copies any"
                     + " segments that would have too few replicas without it."
                     + " The command waits until this is done."
-        },
-        mixinStandardHelpOptions = true)
-public final class NodeLeaveCommand implements Runnable {
+        })
+public final class NodeLeaveCommand extends ServerCommand implements Runnable {
 
     /** The node's refusal while it copies; a reason in brackets means that a copy failed. */
     private static final Pattern COPYING =
@@ -34,9 +29,6 @@ public final class NodeLeaveCommand implements Runnable {
 
     private static final int PAUSE_MILLIS = 200;
 
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
-
     @Option(
             names = "--force",
             description =
@@ -45,8 +37,7 @@ public final class NodeLeaveCommand implements Runnable {
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        ServerConnection connection = root.connectToOneNode(spec.commandLine(), server);
+        ServerConnection connection = connectToOneNode();
         String left = "";
         int failures = 0;
         while (connection.ask(new Command.Leave(force)) instanceof Reply.Err err) {
@@ -57,13 +48,13 @@ public final class NodeLeaveCommand implements Runnable {
             if (!copying.group(1).equals(left)) {
                 left = copying.group(1);
                 failures = 0;
-                root.note("segments left to copy: " + left);
+                root().note("segments left to copy: " + left);
             }
             if (copying.group(2) != null && ++failures == FAILURES_MAX) {
                 throw ServerConnection.refused(err);
             }
             connection.pause(PAUSE_MILLIS);
         }
-        root.note("The node has left the cluster and is shutting down.");
+        root().note("The node has left the cluster and is shutting down.");
     }
 }

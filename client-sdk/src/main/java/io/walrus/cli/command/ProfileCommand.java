@@ -17,36 +17,25 @@ import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import java.nio.file.Files;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus profile …}: keeps the settings of connections under names. */
 @Command(
         name = "profile",
         description = "Save the address, token and TLS settings of a cluster under a name.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "A command uses the profile that --profile or WALRUS_PROFILE names, or else the current one."
                     + " It uses no profile if only --addr or WALRUS_ADDR selects the server."
         })
-public final class ProfileCommand implements Runnable {
+public final class ProfileCommand extends Subcommand.Parent {
 
     private static final String NAME = "The name of the profile.";
-
-    @Spec private @Nullable CommandSpec spec;
-
-    @Override
-    public void run() {
-        throw WalrusCommand.subcommandMissing(Objects.requireNonNull(spec));
-    }
 
     @Command(
             name = "create",
@@ -219,9 +208,5 @@ public final class ProfileCommand implements Runnable {
 
     private Profiles profiles() {
         return new Profiles(root().streams().environment());
-    }
-
-    private WalrusCommand root() {
-        return WalrusCommand.rootOf(Objects.requireNonNull(spec));
     }
 }

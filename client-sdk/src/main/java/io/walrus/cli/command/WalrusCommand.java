@@ -86,7 +86,8 @@ public final class WalrusCommand implements Callable<Integer>, AutoCloseable {
 
     /** The root above a command, however deep it stands. */
     public static WalrusCommand rootOf(CommandSpec spec) {
-        return (WalrusCommand) spec.root().userObject();
+        // An application may have added the whole command line below a command of its own.
+        return spec.userObject() instanceof WalrusCommand root ? root : rootOf(spec.parent());
     }
 
     public CliStreams streams() {

@@ -1,8 +1,8 @@
 package io.walrus.cli.cursor;
 
 import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
@@ -12,28 +12,21 @@ import java.util.HashMap;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cursor commit TOPIC CURSOR POSITION}, and the same by the name of {@code seek}. */
 @CommandLine.Command(
         name = "commit",
         description = "Move a named cursor, creating it if necessary.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "A cursor moves backward only with --back. A reader that"
                     + " has the cursor open then fails within two seconds, and"
                     + " does not move the cursor forward again."
         })
-public final class CursorCommitCommand implements Runnable {
+public final class CursorCommitCommand extends ServerCommand implements Runnable {
 
-    @ParentCommand private CursorCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private CursorName names;
 
     @Parameters(
@@ -50,11 +43,11 @@ public final class CursorCommitCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
+        CommandLine command = commandLine();
         Command.Cursor cursor = names.check(command);
         String name = cursor.name();
         PlaceParser word = PlaceParser.parse(command, "POSITION", text);
-        ServerConnection connection = group.root().connect(command, server);
+        ServerConnection connection = connect();
         TopicPartitions partitions = TopicPartitions.of(connection, cursor.topic());
         word.checkAppliesTo(partitions);
         Map<String, Place> present =
@@ -79,8 +72,7 @@ public final class CursorCommitCommand implements Runnable {
                                                     from.offset(),
                                                     to.segment(),
                                                     to.offset()));
-                            group.root()
-                                    .note(
+                            root().note(
                                             "OK "
                                                     + (partitions.isSeveral()
                                                             ? partition + " "

@@ -4,9 +4,8 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.command.OutputOptions;
 import io.walrus.cli.command.PartitionOption;
-import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.output.CliFailure;
@@ -24,18 +23,14 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus get TOPIC}: takes entries and prints each with a newline. */
 @CommandLine.Command(
         name = "get",
-        description = "Consume the next entries of a topic, advancing its shared cursor.",
-        mixinStandardHelpOptions = true)
-public final class GetCommand implements Runnable {
+        description = "Consume the next entries of a topic, advancing its shared cursor.")
+public final class GetCommand extends ServerCommand implements Runnable {
 
     private static final int PIPELINED_MAX = 64;
     private static final int RECORD_BYTES_MAX = 1 << 20;
@@ -43,15 +38,10 @@ public final class GetCommand implements Runnable {
     private static final long POLL_MILLIS_MIN = 10;
     private static final long POLL_MILLIS_MAX = 500;
 
-    @ParentCommand private WalrusCommand root;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private OutputOptions output;
     @Mixin private PartitionOption partition;
 
-    @Parameters(
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
 
     @Option(
@@ -82,10 +72,10 @@ public final class GetCommand implements Runnable {
 
     @Override
     public void run() {
-        String name = partition.select(spec.commandLine(), topic);
-        output.check(spec.commandLine());
+        String name = partition.select(commandLine(), topic);
+        output.check(commandLine());
         long wanted = wanted();
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        ServerConnection connection = connect();
         turn = ThreadLocalRandom.current().nextInt(Partition.COUNT_MAX);
         serverCanWait = true;
         idleMillis = 0;
@@ -106,7 +96,7 @@ public final class GetCommand implements Runnable {
             if (taken == asked) {
                 batch = Math.min(PIPELINED_MAX, 2 * batch);
             } else if (!isFollowing || !waitForMore(connection, name)) {
-                root.note(nothingMore(name, printed));
+                root().note(nothingMore(name, printed));
                 return;
             } else {
                 batch = 1;
@@ -123,12 +113,10 @@ public final class GetCommand implements Runnable {
 
     private long wanted() {
         if (count != null && count < 1) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(), "-n must be at least 1, got " + count);
+            throw usageError("-n must be at least 1, got " + count);
         }
         if (untilIdle != null && !isFollowing) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(), "--until-idle requires --follow");
+            throw usageError("--until-idle requires --follow");
         }
         return count != null ? count : isFollowing ? Long.MAX_VALUE : 1;
     }
@@ -148,7 +136,7 @@ public final class GetCommand implements Runnable {
             try {
                 Reply reply = ServerConnection.await(future);
                 if (reply instanceof Reply.OkPayload entry) {
-                    output.print(root, entry.payload());
+                    output.print(root(), entry.payload());
                     taken++;
                 } else if (reply instanceof Reply.Err err && failure == null) {
                     failure = ServerConnection.refused(err);
@@ -157,7 +145,7 @@ public final class GetCommand implements Runnable {
                 failure = failure == null ? failed : failure;
             }
         }
-        root.flush();
+        root().flush();
         if (failure != null) {
             throw failure;
         }
@@ -180,13 +168,13 @@ public final class GetCommand implements Runnable {
             long offset = batch.nextOffset() - batch.entries().size();
             for (Buffer entry : batch.entries()) {
                 output.print(
-                        root,
+                        root(),
                         EntryLine.of(
                                 new Place(batch.nextSegment(), offset++),
                                 StoredRecord.decode(entry),
                                 TopicPartitions.numberIn(next)));
             }
-            root.flush();
+            root().flush();
             taken += batch.entries().size();
             empty = 0;
         }

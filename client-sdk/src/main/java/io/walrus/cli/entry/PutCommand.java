@@ -2,10 +2,10 @@ package io.walrus.cli.entry;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.command.PartitionOption;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.input.InputOptions;
 import io.walrus.cli.input.Limits;
 import io.walrus.cli.input.LineSource;
@@ -33,11 +33,8 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code walrus put TOPIC DATA}, and standard input or a file, one entry a line or all of it as
@@ -46,14 +43,13 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
         name = "put",
         description = "Append one entry, or one entry per line of a file or standard input.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "A line ends with \\n or \\r\\n, which is not stored. An empty line becomes an empty entry.",
             "A byte-order mark is dropped, and UTF-16 input that starts with one is converted to UTF-8.",
             "In a partitioned topic, an entry goes to the partition of its key. Entries without a key are spread over all partitions.",
         })
-public final class PutCommand implements Runnable {
+public final class PutCommand extends ServerCommand implements Runnable {
 
     private static final String STANDARD_INPUT = "-";
     private static final int BATCH_MAX = Command.BATCH_ENTRIES_MAX;
@@ -63,17 +59,11 @@ public final class PutCommand implements Runnable {
 
     private static final char REPLACEMENT = '\ufffd';
 
-    @ParentCommand private WalrusCommand root;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private InputOptions input;
     @Mixin private RecordOptions options;
     @Mixin private PartitionOption partition;
 
-    @Parameters(
-            index = "0",
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
 
     @Parameters(
@@ -102,34 +92,31 @@ public final class PutCommand implements Runnable {
 
     @Override
     public void run() {
-        String name = partition.select(spec.commandLine(), topic);
+        String name = partition.select(commandLine(), topic);
         if (options.isNull() && isArgument() && data != null) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(), "--null stores no value; omit DATA");
+            throw usageError("--null stores no value; omit DATA");
         }
         if (data != null ? file != null : file == null && !options.isNull()) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(),
-                    "put requires exactly one of DATA, - (standard input) or --file FILE");
+            throw usageError("put requires exactly one of DATA, - (standard input) or --file FILE");
         }
         checkLineOptions();
         checkNotDamaged(options.typedText());
         if (file != null) {
             putFile(name);
         } else if (STANDARD_INPUT.equals(data)) {
-            putAll(name, root.streams().in(), Progress.UNKNOWN_BYTES, "standard input");
+            putAll(name, root().streams().in(), Progress.UNKNOWN_BYTES, "standard input");
         } else {
-            putOne(root, connect(name), name, options.record(dataBytes()));
+            putOne(root(), connect(name), name, options.record(dataBytes()));
         }
-        if (options.hasEnvelope() && root.streams().errIsTerminal()) {
-            root.note(
-                    "note: --key stores the key inside the value, as a line of JSON. Use --record-key to store it beside the value, where Kafka clients see it.");
+        if (options.hasEnvelope() && root().streams().errIsTerminal()) {
+            root().note(
+                            "note: --key stores the key inside the value, as a line of JSON. Use --record-key to store it beside the value, where Kafka clients see it.");
         }
     }
 
     private ServerConnection connect(String name) {
-        ServerConnection connection = root.connect(spec.commandLine(), server);
-        DelayWarning.check(root, name, options.notBeforeMillis());
+        ServerConnection connection = connect();
+        DelayWarning.check(root(), name, options.notBeforeMillis());
         return connection;
     }
 
@@ -140,20 +127,18 @@ public final class PutCommand implements Runnable {
     private void checkLineOptions() {
         boolean isArgument = isArgument();
         if ((batch != null || rate != null) && (isArgument || input.isWhole())) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(),
+            throw usageError(
                     "--batch and --rate apply only to lines read from standard input (-) or --file");
         }
         if (isArgument && input.isGiven()) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(),
+            throw usageError(
                     "--whole, --separator, --encoding and --raw apply only to standard input"
                             + " (-) and --file; DATA is always stored unchanged as one entry");
         }
-        options.check(spec.commandLine(), isArgument || input.isWhole());
-        input.check(spec.commandLine());
-        Limits.check(spec.commandLine(), "--batch", batchLines(), 1, BATCH_MAX);
-        Limits.check(spec.commandLine(), "--rate", rate == null ? 1 : rate, 1, Integer.MAX_VALUE);
+        options.check(commandLine(), isArgument || input.isWhole());
+        input.check(commandLine());
+        Limits.check(commandLine(), "--batch", batchLines(), 1, BATCH_MAX);
+        Limits.check(commandLine(), "--rate", rate == null ? 1 : rate, 1, Integer.MAX_VALUE);
     }
 
     public static void putOne(
@@ -176,13 +161,12 @@ public final class PutCommand implements Runnable {
 
     private void checkNotDamaged(String argument) {
         boolean isDamaged =
-                !root.streams().argumentCharset().equals(StandardCharsets.UTF_8)
+                !root().streams().argumentCharset().equals(StandardCharsets.UTF_8)
                         && argument.indexOf(REPLACEMENT) >= 0;
         if (isDamaged) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(),
+            throw usageError(
                     "the locale's encoding ("
-                            + root.streams().argumentCharset()
+                            + root().streams().argumentCharset()
                             + ") cannot represent this argument; set LC_ALL=C.UTF-8, or read the"
                             + " entry from standard input with 'walrus put TOPIC -'");
         }
@@ -223,7 +207,7 @@ public final class PutCommand implements Runnable {
                         : new RecordCommand.Append(
                                 name, 0, 0, 0, List.of(RecordFormat.encode(entry)));
         if (CommandWriter.bodyBytesMax(request) <= connection.frameLimit().bytesMax()) {
-            putOne(root, connection, name, entry);
+            putOne(root(), connection, name, entry);
             return;
         }
         // Only an entry beyond the default limit is worth asking the server for its own.
@@ -236,7 +220,7 @@ public final class PutCommand implements Runnable {
                             .formatted(source, limit.bytesMax()));
         }
         try (ServerConnection wider = connection.withLimit(limit)) {
-            putOne(root, wider, name, options.record(bytes.getBytes()));
+            putOne(root(), wider, name, options.record(bytes.getBytes()));
         }
     }
 
@@ -266,9 +250,9 @@ public final class PutCommand implements Runnable {
                         .setQueueBytesMax(Integer.MAX_VALUE)
                         .setLingerMillis(Integer.MAX_VALUE);
         TopicWriter writer = connection.client().writer(name, batches);
-        var atSignal = new ShutdownHook(() -> root.note(tally.toString()), 0);
-        try (Progress progress = Progress.ofInput(root.streams(), "put", sizeBytes)) {
-            LineSource lines = input.lines(in, root::note);
+        var atSignal = new ShutdownHook(() -> root().note(tally.toString()), 0);
+        try (Progress progress = Progress.ofInput(root().streams(), "put", sizeBytes)) {
+            LineSource lines = input.lines(in, root()::note);
             Optional<String> invalid;
             try {
                 invalid = write(lines, writer, tally, progress);
@@ -289,9 +273,9 @@ public final class PutCommand implements Runnable {
             atSignal.close();
         }
         if (!options.hasRecordKey()) {
-            KeyWarning.check(root, connection, name);
+            KeyWarning.check(root(), connection, name);
         }
-        root.note(tally.toString());
+        root().note(tally.toString());
     }
 
     /** Writes lines until one fails, and returns what is wrong with the last if it is invalid. */

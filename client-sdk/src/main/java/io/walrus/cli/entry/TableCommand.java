@@ -4,9 +4,8 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.command.OutputOptions;
 import io.walrus.cli.command.PartitionOption;
-import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.output.CliFailure;
@@ -29,17 +28,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus table TOPIC [KEY]}: prints a {@link TableView}. */
 @CommandLine.Command(
         name = "table",
         description = "Show the latest value of each key of a topic, or of one key.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Each line has a key, a tab and the value, in the order of the keys. With KEY, only the value is"
@@ -47,21 +42,15 @@ import picocli.CommandLine.Spec;
                     + " printed without a tab and a value."
         })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
-public final class TableCommand implements Runnable {
+public final class TableCommand extends ServerCommand implements Runnable {
 
     /** The view is paused while this many changes wait to be printed. */
     private static final int CHANGES_MAX = 64;
 
-    @ParentCommand private WalrusCommand root;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private OutputOptions output;
     @Mixin private PartitionOption partition;
 
-    @Parameters(
-            index = "0",
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
 
     @Parameters(
@@ -89,17 +78,17 @@ public final class TableCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
+        CommandLine command = commandLine();
         String name = partition.select(command, topic);
         output.check(command);
         if (untilIdle != null && !isFollowing) {
-            throw new CommandLine.ParameterException(command, "--until-idle requires --follow");
+            throw usageError("--until-idle requires --follow");
         }
         var options = new TableViewOptions().setBytesMax(Runtime.getRuntime().maxMemory() / 2);
         if (typedKey != null) {
             options.setKeyFilter(EntryField.parseKey(typedKey)::equals);
         }
-        ServerConnection connection = root.connect(command, server);
+        ServerConnection connection = connect();
         // Asked first, so that a missing topic or server is reported at once and not retried.
         showsPartition = TopicPartitions.of(connection, name).showsPartition();
         TableView table =
@@ -114,7 +103,7 @@ public final class TableCommand implements Runnable {
             throw ended.getCause() == null ? ended : failure(ended.getCause());
         } finally {
             table.close();
-            root.flush();
+            root().flush();
         }
     }
 
@@ -143,10 +132,12 @@ public final class TableCommand implements Runnable {
             }
         }
         if (keys.isEmpty() && !isFollowing) {
-            root.note(
-                    typedKey == null
-                            ? "EMPTY: %s has no record with a key and a value".formatted(name)
-                            : "EMPTY: %s has no value for the key '%s'".formatted(name, typedKey));
+            root().note(
+                            typedKey == null
+                                    ? "EMPTY: %s has no record with a key and a value"
+                                            .formatted(name)
+                                    : "EMPTY: %s has no value for the key '%s'"
+                                            .formatted(name, typedKey));
         }
         if (isFollowing) {
             follow(table, arrivals);
@@ -157,7 +148,7 @@ public final class TableCommand implements Runnable {
         long idleMillis = untilIdle == null ? Long.MAX_VALUE : untilIdle.toMillis();
         while (true) {
             if (arrivals.isEmpty()) {
-                root.flush();
+                root().flush();
                 table.resume();
             }
             Arrival next;
@@ -192,7 +183,7 @@ public final class TableCommand implements Runnable {
     private void print(Entry at, StoredRecord stored) {
         Integer number = showsPartition || at.partition() > 0 ? at.partition() : null;
         EntryLine line = EntryLine.of(at.place(), stored, number);
-        output.printRow(root, line, typedKey == null);
+        output.printRow(root(), line, typedKey == null);
     }
 
     /** The client's message about its memory names Java options. */

@@ -1,24 +1,17 @@
 package io.walrus.cli.group;
 
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus group delete TOPIC GROUP}. */
 @CommandLine.Command(
         name = "delete",
-        description = "Delete a group and its progress. The topic and the dead letters are kept.",
-        mixinStandardHelpOptions = true)
-final class GroupDeleteCommand implements Runnable {
+        description = "Delete a group and its progress. The topic and the dead letters are kept.")
+final class GroupDeleteCommand extends ServerCommand implements Runnable {
 
-    @ParentCommand private GroupsCommand parent;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private GroupName group;
 
     @Option(
@@ -28,14 +21,12 @@ final class GroupDeleteCommand implements Runnable {
 
     @Override
     public void run() {
-        group.check(spec.commandLine());
+        group.check(commandLine());
         if (!isMeant) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(),
-                    "this permanently deletes " + group + "; add --yes to confirm");
+            throw usageError("this permanently deletes " + group + "; add --yes to confirm");
         }
-        ServerConnection connection = parent.root().connect(spec.commandLine(), server);
+        ServerConnection connection = connect();
         ServerConnection.await(group.in(connection).delete());
-        parent.root().note("OK");
+        root().note("OK");
     }
 }

@@ -2,8 +2,8 @@ package io.walrus.cli.group;
 
 import io.walrus.cli.command.OutputOptions;
 import io.walrus.cli.command.PartitionOption;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.DurationConverter;
 import io.walrus.client.TakeOptions;
@@ -13,21 +13,14 @@ import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus group take TOPIC GROUP}. */
 @CommandLine.Command(
         name = "take",
-        description = "Take entries from a group, print them, and acknowledge them.",
-        mixinStandardHelpOptions = true)
-final class GroupTakeCommand implements Runnable {
+        description = "Take entries from a group, print them, and acknowledge them.")
+final class GroupTakeCommand extends ServerCommand implements Runnable {
 
-    @ParentCommand private GroupsCommand parent;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private GroupName group;
 
     @Option(
@@ -58,10 +51,10 @@ final class GroupTakeCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
+        CommandLine command = commandLine();
         group.select(command, partition).check(command);
         output.check(command);
-        ServerConnection connection = parent.root().connect(command, server);
+        ServerConnection connection = connect();
         boolean isPartitioned =
                 output.needsRecords()
                         && TopicPartitions.of(connection, group.topic()).showsPartition();
@@ -75,14 +68,14 @@ final class GroupTakeCommand implements Runnable {
                                             .setEntriesMax(count)
                                             .setWaitMillis(Math.toIntExact(wait.toMillis()))));
         } catch (IllegalArgumentException | ArithmeticException illegal) {
-            throw new CommandLine.ParameterException(command, illegal.getMessage());
+            throw usageError(illegal.getMessage());
         }
         if (taken.isEmpty()) {
-            parent.root().note("EMPTY: no entries are available for " + group);
+            root().note("EMPTY: no entries are available for " + group);
             return;
         }
-        taken.forEach(entry -> output.print(parent.root(), entry, isPartitioned));
-        parent.root().flush();
+        taken.forEach(entry -> output.print(root(), entry, isPartitioned));
+        root().flush();
         if (isGivenBack) {
             ServerConnection.await(workers.giveBack(taken, 0, "by hand"));
         } else {

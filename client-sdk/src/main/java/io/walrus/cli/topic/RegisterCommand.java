@@ -1,25 +1,14 @@
 package io.walrus.cli.topic;
 
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.protocol.Command;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus register TOPIC}. */
-@CommandLine.Command(
-        name = "register",
-        description = "Create a topic unless it already exists.",
-        mixinStandardHelpOptions = true)
-public final class RegisterCommand implements Runnable {
-
-    @ParentCommand private WalrusCommand root;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+@CommandLine.Command(name = "register", description = "Create a topic unless it already exists.")
+public final class RegisterCommand extends ServerCommand implements Runnable {
 
     @Parameters(
             paramLabel = "TOPIC",
@@ -29,9 +18,8 @@ public final class RegisterCommand implements Runnable {
 
     @Override
     public void run() {
-        Command.Register command =
-                new Command.Register(WalrusCommand.topic(spec.commandLine(), topic));
-        root.connect(spec.commandLine(), server).call(command);
-        root.note("OK");
+        Command.Register command = new Command.Register(WalrusCommand.topic(commandLine(), topic));
+        connect().call(command);
+        root().note("OK");
     }
 }

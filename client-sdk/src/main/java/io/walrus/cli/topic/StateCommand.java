@@ -1,31 +1,20 @@
 package io.walrus.cli.topic;
 
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.OutputFormat;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus state TOPIC}. */
 @CommandLine.Command(
         name = "state",
-        description = "Print a topic's segments and their leaders, as JSON by default.",
-        mixinStandardHelpOptions = true)
-public final class StateCommand implements Runnable {
+        description = "Print a topic's segments and their leaders, as JSON by default.")
+public final class StateCommand extends ServerCommand implements Runnable {
 
-    @ParentCommand private WalrusCommand root;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
-
-    @Parameters(
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
 
     @Option(
@@ -37,8 +26,8 @@ public final class StateCommand implements Runnable {
 
     @Override
     public void run() {
-        String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
-        ServerConnection connection = root.connect(spec.commandLine(), server);
-        StateTable.show(root, connection, name, format, false);
+        String name = WalrusCommand.topicOrPartition(commandLine(), topic);
+        ServerConnection connection = connect();
+        StateTable.show(root(), connection, name, format, false);
     }
 }

@@ -2,16 +2,13 @@ package io.walrus.cli.topic;
 
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.protocol.Command;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus topic reads TOPIC RULE}. */
 @CommandLine.Command(
@@ -22,12 +19,9 @@ import picocli.CommandLine.Spec;
                     + " entries. as-node uses each node's --reads option.",
             "Every rule can skip an entry whose reply is lost. For at-least-once processing,"
                     + " use a group or a named cursor."
-        },
-        mixinStandardHelpOptions = true)
-final class TopicReadsCommand implements Runnable {
+        })
+final class TopicReadsCommand extends ServerCommand implements Runnable {
 
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private ChangeOptions review;
 
     @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
@@ -40,13 +34,12 @@ final class TopicReadsCommand implements Runnable {
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
+        String name = WalrusCommand.topic(commandLine(), topic);
         Command.Reads change = reads(name);
-        ServerConnection connection = root.connect(spec.commandLine(), server);
-        if (review.allows(root, Preview.of(connection, change))) {
+        ServerConnection connection = connect();
+        if (review.allows(root(), Preview.of(connection, change))) {
             connection.call(change);
-            root.note("OK");
+            root().note("OK");
         }
     }
 
@@ -54,7 +47,7 @@ final class TopicReadsCommand implements Runnable {
         try {
             return new Command.Reads(name, rule);
         } catch (IllegalArgumentException refused) {
-            throw new ParameterException(spec.commandLine(), refused.getMessage());
+            throw usageError(refused.getMessage());
         }
     }
 }

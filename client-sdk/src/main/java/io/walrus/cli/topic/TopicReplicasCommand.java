@@ -2,26 +2,21 @@ package io.walrus.cli.topic;
 
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.input.ReplicasNumber;
 import io.walrus.protocol.Command;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus topic replicas TOPIC N}. */
 @CommandLine.Command(
         name = "replicas",
-        description = "Set a topic's number of replicas per segment.",
-        mixinStandardHelpOptions = true)
-final class TopicReplicasCommand implements Runnable {
+        description = "Set a topic's number of replicas per segment.")
+final class TopicReplicasCommand extends ServerCommand implements Runnable {
 
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private ChangeOptions review;
 
     @Parameters(paramLabel = "TOPIC", description = "The name of the topic.")
@@ -35,13 +30,12 @@ final class TopicReplicasCommand implements Runnable {
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
-        Command.Replicas set = ReplicasNumber.forTopic(spec.commandLine(), name, replicas);
-        ServerConnection connection = root.connect(spec.commandLine(), server);
-        if (review.allows(root, Preview.of(connection, set))) {
+        String name = WalrusCommand.topic(commandLine(), topic);
+        Command.Replicas set = ReplicasNumber.forTopic(commandLine(), name, replicas);
+        ServerConnection connection = connect();
+        if (review.allows(root(), Preview.of(connection, set))) {
             connection.call(set);
-            root.note(ReplicasNumber.next(set));
+            root().note(ReplicasNumber.next(set));
         }
     }
 }

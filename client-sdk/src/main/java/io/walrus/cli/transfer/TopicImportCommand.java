@@ -1,9 +1,9 @@
 package io.walrus.cli.transfer;
 
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.InputOptions;
 import io.walrus.cli.input.LineSource;
@@ -21,17 +21,13 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.UUID;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus topic import TOPIC FILE}: appends what {@code topic export} has written. */
 @CommandLine.Command(
         name = "import",
         description = "Append the entries from a file written by 'walrus topic export'.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Each line must be a JSON object with a \"text\" or \"base64\" field. Imported"
@@ -39,15 +35,12 @@ import picocli.CommandLine.Spec;
                     + " If an import is interrupted, run"
                     + " the same command again to resume; no entry is stored twice."
         })
-public final class TopicImportCommand implements Runnable {
+public final class TopicImportCommand extends ServerCommand implements Runnable {
 
     private static final String STANDARD_INPUT = "-";
 
     /** Most file systems allow 255 bytes, and the temporary copy adds {@code .new}. */
     private static final int FILE_NAME_BYTES_MAX = 251;
-
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
 
     @Parameters(
             index = "0",
@@ -88,10 +81,10 @@ public final class TopicImportCommand implements Runnable {
 
     @Override
     public void run() {
-        String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
+        String name = WalrusCommand.topicOrPartition(commandLine(), topic);
         boolean isStandardInput = file.equals(STANDARD_INPUT);
         if (!isStandardInput) {
-            file = root().file(spec.commandLine(), file).toString();
+            file = root().file(commandLine(), file).toString();
         }
         String source = isStandardInput ? "standard input" : file;
         boolean isKept = !isStandardInput && Files.isRegularFile(Path.of(file));
@@ -137,13 +130,9 @@ public final class TopicImportCommand implements Runnable {
 
     /** Opens a connection that can send the largest entries that the server accepts. */
     private ServerConnection connect(String name) {
-        ServerConnection shared = root().connect(spec.commandLine(), server);
+        ServerConnection shared = connect();
         // A missing topic or server is reported at once.
         shared.call(new Command.State(name));
         return shared.forImport(FrameLimit.of(shared.ask(new Command.Hello())));
-    }
-
-    private WalrusCommand root() {
-        return WalrusCommand.rootOf(spec);
     }
 }
