@@ -5,6 +5,8 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.ReportJson;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -83,22 +85,16 @@ final class LeaderConnections {
     private void learn(Reply reply) {
         if (reply instanceof Reply.Json json) {
             try {
-                JsonObject nodes =
-                        new JsonObject(json.text())
-                                .getJsonObject("membership_config", new JsonObject())
-                                .getJsonObject("membership", new JsonObject())
-                                .getJsonObject("nodes", new JsonObject());
-                nodes.forEach(
-                        node -> {
-                            String address =
-                                    ((JsonObject) node.getValue()).getString("client_addr", "");
-                            if (!address.isEmpty()) {
-                                ServerAddress.parse(address);
-                                addresses.put(Integer.valueOf(node.getKey()), address);
-                            }
-                        });
+                var metrics = ReportJson.read(new JsonObject(json.text()), MetricsReport.class);
+                for (var node : metrics.nodes().entrySet()) {
+                    String address = node.getValue().clientAddr();
+                    if (!address.isEmpty()) {
+                        ServerAddress.parse(address);
+                        addresses.put(node.getKey(), address);
+                    }
+                }
                 closeFormerAddresses();
-            } catch (DecodeException | ClassCastException | IllegalArgumentException otherForm) {
+            } catch (DecodeException | IllegalArgumentException otherForm) {
                 // a server with another form of METRICS is used through any connection
             }
         }

@@ -7,13 +7,21 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import io.walrus.protocol.SetAsideRequest;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.report.HealthReport;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.MissingSegments;
+import io.walrus.report.ReportJson;
+import io.walrus.report.ServerInfo;
+import io.walrus.report.SetAsideList;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -539,6 +547,36 @@ public interface WalrusClient {
     /** Returns the state of the cluster, as seen by the node that handles the request. */
     Future<JsonObject> metrics();
 
+    /** Returns {@link #metrics()} as a record. */
+    default Future<MetricsReport> metricsReport() {
+        return metrics().map(json -> ReportJson.read(json, MetricsReport.class));
+    }
+
+    /** Checks every node, topic and partition. An unhealthy cluster does not fail the future. */
+    default Future<HealthReport> healthReport() {
+        return report(new Command.Health(), HealthReport.class);
+    }
+
+    /** Returns the version and the limits of the node that handles the request. */
+    default Future<ServerInfo> serverInfo() {
+        return report(new Command.Hello(), ServerInfo.class);
+    }
+
+    /** Lists the segments of all topics that no node can supply. */
+    default Future<MissingSegments> missingSegments() {
+        return report(new LossCommand.Missing(LossCommand.ALL), MissingSegments.class);
+    }
+
+    /**
+     * Lists the lost entries that the node which handles the request has set aside.
+     *
+     * @param skipped the number of copies that earlier calls have returned
+     */
+    default Future<SetAsideList> setAsideList(int skipped) {
+        return report(
+                new SetAsideRequest.ListSetAside(LossCommand.ALL, skipped), SetAsideList.class);
+    }
+
     /**
      * Reports the cluster's feature level, and what an upgrade would enable.
      *
@@ -580,6 +618,10 @@ public interface WalrusClient {
      * before the client disconnects.
      */
     Future<Void> close();
+
+    private <R extends Record> Future<R> report(Command command, Class<R> type) {
+        return acceptedJson(command).map(json -> ReportJson.read(json, type));
+    }
 
     private Future<JsonObject> acceptedJson(Command command) {
         return accepted(command).map(reply -> new JsonObject(((Reply.Json) reply).text()));

@@ -48,7 +48,7 @@ public final class ReportJson {
     @Target(ElementType.RECORD_COMPONENT)
     public @interface OmitEmpty {}
 
-    private record Field(String key, Method accessor, Type type, boolean omitsEmpty) {}
+    private record Field(String name, String key, Method accessor, Type type, boolean omitsEmpty) {}
 
     private record Shape(Constructor<?> constructor, List<Field> fields) {}
 
@@ -64,6 +64,15 @@ public final class ReportJson {
 
     /** Returns the JSON of a report, with the keys in the order of the components. */
     public static JsonObject write(Record report) {
+        return write(report, false);
+    }
+
+    /** Like {@link #write(Record)}, with the keys of all records in camel case, as over HTTP. */
+    public static JsonObject writeCamelCase(Record report) {
+        return write(report, true);
+    }
+
+    private static JsonObject write(Record report, boolean isCamelCase) {
         var json = new JsonObject();
         for (Field field : SHAPES.get(report.getClass()).fields()) {
             Object value;
@@ -82,9 +91,9 @@ public final class ReportJson {
                 value = number.orElseThrow();
             }
             if (value instanceof Inline) {
-                json.mergeIn(write((Record) value));
+                json.mergeIn(write((Record) value, isCamelCase));
             } else {
-                json.put(field.key(), toJson(value));
+                json.put(isCamelCase ? field.name() : field.key(), toJson(value, isCamelCase));
             }
         }
         return json;
@@ -122,21 +131,21 @@ public final class ReportJson {
         }
     }
 
-    private static @Nullable Object toJson(@Nullable Object value) {
+    private static @Nullable Object toJson(@Nullable Object value, boolean isCamelCase) {
         if (value instanceof Record report) {
-            return write(report);
+            return write(report, isCamelCase);
         }
         if (value instanceof Collection<?> items) {
             var array = new JsonArray();
             for (Object item : items) {
-                array.add(toJson(item));
+                array.add(toJson(item, isCamelCase));
             }
             return array;
         }
         if (value instanceof Map<?, ?> map) {
             var json = new JsonObject();
             for (Map.Entry<?, ?> entry : map.entrySet()) {
-                json.put(entry.getKey().toString(), toJson(entry.getValue()));
+                json.put(entry.getKey().toString(), toJson(entry.getValue(), isCamelCase));
             }
             return json;
         }
@@ -163,7 +172,7 @@ public final class ReportJson {
         }
         if (kind.isEnum()) {
             return Arrays.stream(kind.getEnumConstants())
-                    .filter(word -> Objects.equals(toJson(word), value))
+                    .filter(word -> Objects.equals(toJson(word, false), value))
                     .findAny()
                     .orElseThrow(ClassCastException::new);
         }
@@ -218,7 +227,7 @@ public final class ReportJson {
                     component.isAnnotationPresent(OmitEmpty.class)
                             || component.getType() == Optional.class
                             || component.getType() == OptionalLong.class;
-            fields.add(new Field(key, accessor, component.getGenericType(), omitsEmpty));
+            fields.add(new Field(name, key, accessor, component.getGenericType(), omitsEmpty));
             parameters.add(component.getType());
         }
         try {

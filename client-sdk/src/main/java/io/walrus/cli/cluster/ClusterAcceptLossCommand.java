@@ -1,6 +1,5 @@
 package io.walrus.cli.cluster;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
@@ -10,6 +9,8 @@ import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.MissingSegments;
+import io.walrus.report.ReportJson;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -55,14 +56,12 @@ final class ClusterAcceptLossCommand implements Runnable {
                 topic == null ? LossCommand.ALL : WalrusCommand.topicOrPartition(command, topic);
         WalrusCommand root = WalrusCommand.rootOf(spec);
         ServerConnection connection = root.connect(command, server);
-        JsonObject missing = ask(connection, new LossCommand.Missing(topics));
-        int count = missing.getInteger("count");
+        MissingSegments missing = ask(connection, new LossCommand.Missing(topics));
+        int count = missing.count();
         int others =
                 topic == null
                         ? 0
-                        : ask(connection, new LossCommand.Missing(LossCommand.ALL))
-                                        .getInteger("count")
-                                - count;
+                        : ask(connection, new LossCommand.Missing(LossCommand.ALL)).count() - count;
         if (count > 0) {
             list(root, missing);
         } else if (others <= 0) {
@@ -81,15 +80,14 @@ final class ClusterAcceptLossCommand implements Runnable {
         }
     }
 
-    private static void list(WalrusCommand root, JsonObject missing) {
-        int count = missing.getInteger("count");
-        List<JsonObject> segments =
-                missing.getJsonArray("segments").stream().map(JsonObject.class::cast).toList();
+    private static void list(WalrusCommand root, MissingSegments missing) {
+        int count = missing.count();
+        List<MissingSegments.Segment> segments = missing.segments();
         segments.forEach(segment -> root.writeLine(describe(segment)));
         if (count > segments.size()) {
             root.writeLine("and " + counted(count - segments.size()) + " more");
         }
-        if (missing.getBoolean("uses_transactions", false)) {
+        if (missing.usesTransactions()) {
             root.note(
                     "Committed transactions lose their changes in these segments, and keep their other changes. Open ones that may have lost a change are aborted.");
         }
@@ -102,11 +100,13 @@ final class ClusterAcceptLossCommand implements Runnable {
             return;
         }
         confirm(root, request.segmentsMax());
-        root.note("Gave up " + counted(ask(connection, request).getInteger("count")) + ".");
+        root.note("Gave up " + counted(ask(connection, request).count()) + ".");
     }
 
-    private static JsonObject ask(ServerConnection connection, LossCommand request) {
-        return ServerConnection.json((Reply.Json) connection.call(request));
+    private static MissingSegments ask(ServerConnection connection, LossCommand request) {
+        return ReportJson.read(
+                ServerConnection.json((Reply.Json) connection.call(request)),
+                MissingSegments.class);
     }
 
     private void confirm(WalrusCommand root, int count) {
@@ -124,14 +124,14 @@ final class ClusterAcceptLossCommand implements Runnable {
         }
     }
 
-    private static String describe(JsonObject segment) {
-        int partition = segment.getInteger("partition");
-        String name = segment.getString("topic") + (partition == 0 ? "" : "@" + partition);
-        int number = segment.getInteger("segment");
-        return switch (segment.getString("holds")) {
+    private static String describe(MissingSegments.Segment segment) {
+        int partition = segment.partition();
+        String name = segment.topic() + (partition == 0 ? "" : "@" + partition);
+        int number = segment.segment();
+        return switch (segment.holds()) {
             case "group" ->
                     "group %s of %s, state segment %d: the group resumes from its latest remaining state, or else from the oldest entry; unless another partition has its settings, it then has no delivery limit and no order by key"
-                            .formatted(segment.getString("group"), name, number);
+                            .formatted(segment.group().orElseThrow(), name, number);
             case "kafka_offsets" ->
                     "Kafka's committed offsets, partition %d, segment %d: the affected groups of all topics resume from their latest remaining offsets, or else follow auto.offset.reset"
                             .formatted(partition, number);
@@ -145,13 +145,12 @@ final class ClusterAcceptLossCommand implements Runnable {
         };
     }
 
-    private static String consequence(JsonObject segment) {
-        long entries = segment.getLong("entries", 0L);
+    private static String consequence(MissingSegments.Segment segment) {
+        long entries = segment.entries().orElse(0);
         if (entries > 0) {
             return "readers skip its " + EntryWriter.counted(entries);
         }
-        List<String> remaining =
-                segment.getJsonArray("remaining_replicas").stream().map(String::valueOf).toList();
+        List<String> remaining = segment.remainingReplicas().stream().map(String::valueOf).toList();
         String end =
                 remaining.isEmpty()
                         ? "all its entries are lost"

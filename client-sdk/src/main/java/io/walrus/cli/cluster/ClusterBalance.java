@@ -1,6 +1,8 @@
 package io.walrus.cli.cluster;
 
-import io.vertx.core.json.JsonObject;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.RebalanceReport;
+import io.walrus.report.ReportJson.OmitEmpty;
 import io.walrus.text.ByteSize;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,17 +15,15 @@ import java.util.List;
  * @param movedBytes what has moved since the nodes started
  * @param waitingFor why rebalancing is paused; empty if it is not
  */
-record ClusterBalance(long pendingBytes, long pendingLeaders, long movedBytes, String waitingFor) {
+record ClusterBalance(
+        long pendingBytes, long pendingLeaders, long movedBytes, @OmitEmpty String waitingFor) {
     static final ClusterBalance IDLE = new ClusterBalance(0, 0, 0, "");
 
     /** Reads a reply to METRICS. An earlier release counts as idle. */
-    static ClusterBalance of(JsonObject metrics) {
-        JsonObject rebalance = metrics.getJsonObject("rebalance", new JsonObject());
+    static ClusterBalance of(MetricsReport metrics) {
+        RebalanceReport node = metrics.rebalance().orElse(RebalanceReport.IDLE);
         return new ClusterBalance(
-                rebalance.getLong("pending_bytes", 0L),
-                rebalance.getLong("pending_leaders", 0L),
-                rebalance.getLong("moved_bytes", 0L),
-                rebalance.getString("waiting_for", ""));
+                node.pendingBytes(), node.pendingLeaders(), node.movedBytes(), node.waitingFor());
     }
 
     ClusterBalance plus(ClusterBalance other) {
@@ -53,14 +53,5 @@ record ClusterBalance(long pendingBytes, long pendingLeaders, long movedBytes, S
         return waitingFor.isEmpty()
                 ? "rebalancing, with " + String.join(" and ", left)
                 : "rebalancing is waiting for " + waitingFor;
-    }
-
-    JsonObject json() {
-        var json =
-                new JsonObject()
-                        .put("pending_bytes", pendingBytes)
-                        .put("pending_leaders", pendingLeaders)
-                        .put("moved_bytes", movedBytes);
-        return waitingFor.isEmpty() ? json : json.put("waiting_for", waitingFor);
     }
 }

@@ -7,6 +7,8 @@ import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.retention.ClusterRetentionCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.ReportJson;
 import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -42,16 +44,21 @@ public final class ClusterCommand implements Runnable {
             CommandSpec command,
             ServerOptions server,
             OutputFormat format,
-            Function<ClusterView, String> table) {
-        Reply.Json metrics = metrics(root.connect(command.commandLine(), server));
+            Function<MetricsReport, String> table) {
+        var metrics =
+                (Reply.Json)
+                        root.connect(command.commandLine(), server).call(new Command.Metrics());
         root.writeLine(
                 format == OutputFormat.JSON
                         ? metrics.text()
-                        : table.apply(ClusterView.of(ServerConnection.json(metrics))));
+                        : table.apply(
+                                ReportJson.read(
+                                        ServerConnection.json(metrics), MetricsReport.class)));
     }
 
-    static Reply.Json metrics(ServerConnection connection) {
-        return (Reply.Json) connection.call(new Command.Metrics());
+    /** A node's role, and whether it is being emptied. */
+    static String roleOf(MetricsReport cluster, int node, String role) {
+        return cluster.draining().contains(node) ? role + ", draining" : role;
     }
 
     @Override

@@ -6,14 +6,17 @@ import io.walrus.client.WalrusClient;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.HealthStatus;
 import io.walrus.protocol.Reply;
+import io.walrus.report.HealthReport;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.ReportJson;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -26,29 +29,36 @@ import java.util.stream.Stream;
  * @param clusterWarnings the asked node's warnings about the whole cluster
  */
 record ClusterHealth(
-        HealthVerdict verdict,
+        HealthReport verdict,
         List<NodeAnswer> nodes,
-        Set<Integer> draining,
+        List<Integer> draining,
         ReplicaView replicas,
         List<String> clusterWarnings) {
 
     /** One node: what it said, or null if it did not answer. */
-    record NodeAnswer(int id, String address, ClusterView view) {}
+    record NodeAnswer(int id, String address, MetricsReport view) {
+        Stream<String> warnings() {
+            return Stream.concat(view.diskForecast().stream(), view.clockWarning().stream())
+                    .map(warning -> "node " + id + ": " + warning);
+        }
+    }
 
     /** Asks all nodes at once, by the addresses that the connected one knows. */
     static ClusterHealth ask(ServerConnection connection) {
-        ClusterView cluster =
-                ClusterView.of(ServerConnection.json(ClusterCommand.metrics(connection)));
+        MetricsReport cluster =
+                ReportJson.read(
+                        ServerConnection.json((Reply.Json) connection.call(new Command.Metrics())),
+                        MetricsReport.class);
         List<NodeAnswer> nodes = askNodes(connection, cluster);
         ReplicaView replicas = replicas(cluster, nodes);
-        HealthVerdict verdict =
+        HealthReport verdict =
                 askVerdict(connection, cluster, nodes)
                         .orElseGet(
                                 () ->
                                         EarlierReleaseHealth.of(
                                                 connection, cluster, nodes, replicas));
         return new ClusterHealth(
-                verdict.plus(unreachable(nodes, verdict)),
+                plus(verdict, unreachable(nodes, verdict)),
                 nodes,
                 cluster.draining(),
                 replicas == null ? null : replicas.asOf(verdict),
@@ -56,23 +66,21 @@ record ClusterHealth(
     }
 
     /** During an upgrade, another node may be able to make the check. */
-    private static Optional<HealthVerdict> askVerdict(
-            ServerConnection connection, ClusterView cluster, List<NodeAnswer> nodes) {
+    private static Optional<HealthReport> askVerdict(
+            ServerConnection connection, MetricsReport cluster, List<NodeAnswer> nodes) {
         Reply reply = connection.ask(new Command.Health());
         if (reply instanceof Reply.Err err && err.code() != ErrorCode.NO_COMMAND) {
             throw ServerConnection.refused(err);
         }
-        Optional<HealthVerdict> verdict = HealthVerdict.in(reply);
+        Optional<HealthReport> verdict = verdictIn(reply);
         for (NodeAnswer node : nodes) {
-            if (verdict.isEmpty()
-                    && node.view() != null
-                    && !Objects.equals(node.id(), cluster.nodeId())) {
+            if (verdict.isEmpty() && node.view() != null && node.id() != cluster.id()) {
                 WalrusClient other =
-                        connection.clientOf(cluster.nodes().get(node.id()).reachableAddress());
+                        connection.clientOf(reachableAddress(cluster.nodes().get(node.id())));
                 verdict =
                         ServerConnection.await(
                                 other.send(new Command.Health())
-                                        .map(HealthVerdict::in)
+                                        .map(ClusterHealth::verdictIn)
                                         .otherwise(Optional.empty())
                                         .onComplete(done -> other.close()));
             }
@@ -80,15 +88,42 @@ record ClusterHealth(
         return verdict;
     }
 
+    /** Empty if the reply has no verdict, as from an earlier release. */
+    static Optional<HealthReport> verdictIn(Reply reply) {
+        return reply instanceof Reply.Json json
+                ? Optional.of(ServerConnection.json(json))
+                        .filter(report -> report.containsKey("verdict"))
+                        .map(report -> ReportJson.read(report, HealthReport.class))
+                : Optional.empty();
+    }
+
+    /** Adds reasons, and takes the worst verdict among all of them. */
+    private static HealthReport plus(HealthReport report, List<HealthReport.Reason> more) {
+        var reasons = Stream.concat(report.reasons().stream(), more.stream()).toList();
+        HealthStatus worst =
+                reasons.stream()
+                                .allMatch(
+                                        one -> one.verdict().equals(HealthStatus.DEGRADED.label()))
+                        ? HealthStatus.DEGRADED
+                        : HealthStatus.FAILING;
+        return new HealthReport(
+                (reasons.isEmpty() ? HealthStatus.HEALTHY : worst).label(),
+                reasons,
+                report.checkedBy(),
+                report.partlyChecked(),
+                report.notes(),
+                report.featureLevel(),
+                report.topics(),
+                report.partitions());
+    }
+
     /** No node can know that this client is unable to reach one that the others can reach. */
-    private static List<HealthVerdict.Reason> unreachable(
-            List<NodeAnswer> nodes, HealthVerdict verdict) {
-        List<HealthVerdict.Reason> reasons = new ArrayList<>();
+    private static List<HealthReport.Reason> unreachable(
+            List<NodeAnswer> nodes, HealthReport verdict) {
+        List<HealthReport.Reason> reasons = new ArrayList<>();
         for (NodeAnswer node : nodes) {
-            Integer answeredBy = node.view() == null ? null : node.view().nodeId();
-            boolean isReached =
-                    node.view() != null && (answeredBy == null || answeredBy == node.id());
-            if (!isReached
+            Integer answeredBy = node.view() == null ? null : node.view().id();
+            if (!Objects.equals(answeredBy, node.id())
                     && verdict.withCode(HealthCode.NODE_DOWN)
                             .noneMatch(down -> down.node() == node.id())) {
                 String message =
@@ -99,7 +134,7 @@ record ClusterHealth(
                                         answeredBy == null
                                                 ? ""
                                                 : " (node " + answeredBy + " answers there)");
-                reasons.add(HealthVerdict.Reason.of(HealthCode.NODE_DOWN, node.id(), 1, message));
+                reasons.add(HealthReport.Reason.of(HealthCode.NODE_DOWN, node.id(), 1, message));
             }
         }
         return reasons;
@@ -115,8 +150,8 @@ record ClusterHealth(
     }
 
     String sentence() {
-        int topics = verdict.topics();
-        int partitions = verdict.partitions();
+        long topics = verdict.topics();
+        long partitions = verdict.partitions();
         String scope =
                 "%d of %s, %s%s%s"
                         .formatted(
@@ -134,7 +169,7 @@ record ClusterHealth(
                                                 .map(warning -> "; " + warning)
                                                 .collect(Collectors.joining()));
         if (!passes()) {
-            return "NOT healthy (" + verdict.word() + "): " + scope + ".";
+            return "NOT healthy (" + verdict.verdict() + "): " + scope + ".";
         }
         return (verdict.reasons().isEmpty() ? "Healthy: " : "Degraded: ") + scope + ".";
     }
@@ -157,7 +192,7 @@ record ClusterHealth(
     ClusterBalance balance() {
         return nodes.stream()
                 .filter(node -> node.view() != null)
-                .map(node -> node.view().balance())
+                .map(node -> ClusterBalance.of(node.view()))
                 .reduce(ClusterBalance.IDLE, ClusterBalance::plus);
     }
 
@@ -167,60 +202,63 @@ record ClusterHealth(
      */
     List<String> warnings() {
         Stream<String> ofNodes =
-                nodes.stream()
-                        .filter(node -> node.view() != null)
-                        .flatMap(
-                                node ->
-                                        node.view().warnings().stream()
-                                                .map(
-                                                        warning ->
-                                                                "node " + node.id() + ": "
-                                                                        + warning));
+                nodes.stream().filter(node -> node.view() != null).flatMap(NodeAnswer::warnings);
         return Stream.concat(clusterWarnings.stream(), ofNodes).toList();
     }
 
     /** Only a leader knows that its followers lag, and only a node knows what it copies. */
-    private static ReplicaView replicas(ClusterView asked, List<NodeAnswer> nodes) {
-        if (asked.replicas() == null) {
+    private static ReplicaView replicas(MetricsReport asked, List<NodeAnswer> nodes) {
+        if (asked.replicas().isEmpty()) {
             return null;
         }
         return nodes.stream()
-                .filter(node -> !Objects.equals(node.id(), asked.nodeId()))
-                .filter(node -> node.view() != null && node.view().replicas() != null)
-                .map(node -> node.view().replicas())
-                .reduce(asked.replicas(), ReplicaView::plus);
+                .filter(node -> node.id() != asked.id())
+                .filter(node -> node.view() != null && node.view().replicas().isPresent())
+                .map(node -> ReplicaView.of(node.view()))
+                .reduce(ReplicaView.of(asked), ReplicaView::plus);
     }
 
-    private static String counted(int count, String what) {
+    private static String counted(long count, String what) {
         return count + " " + what + (count == 1 ? "" : "s");
     }
 
-    private static List<NodeAnswer> askNodes(ServerConnection connection, ClusterView cluster) {
-        Map<Integer, Future<ClusterView>> asked = new LinkedHashMap<>();
+    private static List<NodeAnswer> askNodes(ServerConnection connection, MetricsReport cluster) {
+        Map<Integer, Future<MetricsReport>> asked = new LinkedHashMap<>();
         cluster.nodes()
-                .forEach((id, node) -> asked.put(id, ask(connection, node.reachableAddress())));
+                .forEach((id, node) -> asked.put(id, ask(connection, reachableAddress(node))));
         List<NodeAnswer> answers = new ArrayList<>();
         asked.forEach(
                 (id, view) ->
                         answers.add(
                                 new NodeAnswer(
                                         id,
-                                        cluster.nodes().get(id).clientAddress(),
+                                        cluster.nodes().get(id).clientAddr(),
                                         ServerConnection.await(view))));
         return answers;
     }
 
     /** What the node there says; null if it does not, or cannot be addressed. */
-    private static Future<ClusterView> ask(ServerConnection connection, String address) {
+    private static Future<MetricsReport> ask(ServerConnection connection, String address) {
         WalrusClient client;
         try {
-            client = connection.clientOf(address == null ? "" : address);
+            client = connection.clientOf(address);
         } catch (IllegalArgumentException noAddress) {
             return Future.succeededFuture();
         }
-        return client.metrics()
-                .map(ClusterView::of)
-                .otherwise((ClusterView) null)
+        return client.metricsReport()
+                .otherwise((MetricsReport) null)
                 .onComplete(done -> client.close());
+    }
+
+    /** The client address, with a host that can be reached where it names any interface. */
+    static String reachableAddress(MetricsReport.Member node) {
+        String address = node.clientAddr();
+        int port = address.lastIndexOf(':');
+        String host = port < 0 ? address : address.substring(0, port);
+        boolean isAny = host.equals("0.0.0.0") || host.equals("::") || host.equals("[::]");
+        int raftPort = node.addr().lastIndexOf(':');
+        return isAny && raftPort > 0
+                ? node.addr().substring(0, raftPort) + address.substring(port)
+                : address;
     }
 }

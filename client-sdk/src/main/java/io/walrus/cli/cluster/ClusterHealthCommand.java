@@ -1,13 +1,17 @@
 package io.walrus.cli.cluster;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
+import io.walrus.report.FeatureLevels;
+import io.walrus.report.HealthReport;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.ReportJson;
+import io.walrus.report.ReportJson.OmitEmpty;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -53,15 +57,15 @@ final class ClusterHealthCommand implements Callable<Integer> {
                         .numbers("TERM")
                         .numbers("APPLIED");
         for (ClusterHealth.NodeAnswer node : health.nodes()) {
-            ClusterView view = node.view();
+            MetricsReport view = node.view();
             table.row(
                     node.id(),
                     node.address(),
                     view == null ? "no" : "yes",
-                    view == null ? null : view.roleOf(node.id(), view.role()),
-                    view == null ? null : view.leader(),
-                    view == null ? null : view.term(),
-                    view == null ? null : view.appliedIndex());
+                    view == null ? null : ClusterCommand.roleOf(view, node.id(), view.state()),
+                    view == null ? null : view.currentLeader(),
+                    view == null ? null : view.currentTerm(),
+                    view == null ? null : view.lastApplied().index());
         }
         String findings = findings(health.verdict());
         return table.text()
@@ -69,7 +73,7 @@ final class ClusterHealthCommand implements Callable<Integer> {
                 + health.sentence();
     }
 
-    private static String findings(HealthVerdict verdict) {
+    private static String findings(HealthReport verdict) {
         var text = new StringBuilder();
         verdict.reasons()
                 .forEach(reason -> text.append(reason.code() + ": " + reason.message() + "\n"));
@@ -79,55 +83,54 @@ final class ClusterHealthCommand implements Callable<Integer> {
                     "Note: nodes %s run an earlier release, which does not report a failed log, damage or the state of groups.\n"
                             .formatted(verdict.partlyChecked()));
         }
-        verdict.levels()
-                .filter(levels -> !levels.higher().isEmpty())
-                .ifPresent(
+        verdict.featureLevel()
+                .filter(levels -> !levels.higherLevels().isEmpty())
+                .map(
                         levels ->
-                                text.append(
-                                        ("Note: the feature level is "
-                                                                + levels.summary()
-                                                                + ". "
-                                                                + levels.waiting())
-                                                        .strip()
-                                                + "\n"));
+                                ClusterUpgradeCommand.summary(levels)
+                                        + ". "
+                                        + ClusterUpgradeCommand.waiting(levels))
+                .ifPresent(
+                        note -> text.append("Note: the feature level is " + note.strip() + "\n"));
         return text.toString();
     }
 
     private static String json(ClusterHealth health) {
-        HealthVerdict verdict = health.verdict();
-        JsonObject json =
-                new JsonObject()
-                        .put("healthy", health.passes())
-                        .put("verdict", verdict.word())
-                        .put("nodes", health.nodes().size())
-                        .put("nodes_answering", health.answering())
-                        .put("topics", verdict.topics())
-                        .put("draining", new JsonArray(List.copyOf(health.draining())))
-                        .put("problems", verdict.problems())
-                        .put(
-                                "reasons",
-                                verdict.reasons().stream()
-                                        .map(HealthVerdict.Reason::json)
-                                        .toList());
-        if (verdict.partitions() != verdict.topics()) {
-            json.put("partitions", verdict.partitions());
-        }
-        if (!verdict.partlyChecked().isEmpty()) {
-            json.put("partly_checked", verdict.partlyChecked());
-        }
-        verdict.levels().ifPresent(levels -> json.put("feature_level", levels.json()));
-        if (!verdict.notes().isEmpty()) {
-            json.put("notes", verdict.notes());
-        }
-        if (!health.warnings().isEmpty()) {
-            json.put("warnings", health.warnings());
-        }
-        if (health.balance().hasWork()) {
-            json.put("rebalance", health.balance().json());
-        }
-        if (health.replicas() != null) {
-            json.put("segments_with_too_few_replicas", health.replicas().tooFew());
-        }
-        return json.encode();
+        record Output(
+                boolean healthy,
+                String verdict,
+                int nodes,
+                long nodesAnswering,
+                long topics,
+                List<Integer> draining,
+                List<String> problems,
+                List<HealthReport.Reason> reasons,
+                Optional<Long> partitions,
+                @OmitEmpty List<Integer> partlyChecked,
+                Optional<FeatureLevels> featureLevel,
+                @OmitEmpty List<String> notes,
+                @OmitEmpty List<String> warnings,
+                Optional<ClusterBalance> rebalance,
+                Optional<Long> segmentsWithTooFewReplicas) {}
+        HealthReport verdict = health.verdict();
+        var output =
+                new Output(
+                        health.passes(),
+                        verdict.verdict(),
+                        health.nodes().size(),
+                        health.answering(),
+                        verdict.topics(),
+                        health.draining(),
+                        verdict.problems(),
+                        verdict.reasons(),
+                        Optional.of(verdict.partitions())
+                                .filter(count -> count != verdict.topics()),
+                        verdict.partlyChecked(),
+                        verdict.featureLevel(),
+                        verdict.notes(),
+                        health.warnings(),
+                        Optional.of(health.balance()).filter(ClusterBalance::hasWork),
+                        Optional.ofNullable(health.replicas()).map(ReplicaView::tooFew));
+        return ReportJson.write(output).encode();
     }
 }

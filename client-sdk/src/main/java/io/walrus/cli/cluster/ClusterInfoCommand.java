@@ -4,6 +4,9 @@ import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
+import io.walrus.report.HealthReport;
+import io.walrus.report.MetricsReport;
+import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -35,41 +38,48 @@ final class ClusterInfoCommand implements Runnable {
         group.showMetrics(spec, server, format, this::table);
     }
 
-    private String table(ClusterView cluster) {
+    private String table(MetricsReport cluster) {
         TextTable table =
                 new TextTable()
                         .words("WHAT")
                         .words("VALUE")
-                        .row("asked node", cluster.nodeId())
-                        .row("its role", cluster.role())
-                        .row("metadata leader", cluster.hasLeader() ? cluster.leader() : "none")
-                        .row("term", cluster.term())
-                        .row("last log index", cluster.lastIndex())
-                        .row("applied index", cluster.appliedIndex())
+                        .row("asked node", cluster.id())
+                        .row("its role", cluster.state())
+                        .row(
+                                "metadata leader",
+                                cluster.hasLeader() ? cluster.currentLeader() : "none")
+                        .row("term", cluster.currentTerm())
+                        .row("last log index", cluster.lastLogIndex())
+                        .row("applied index", cluster.lastApplied().index())
                         .row("voters", cluster.voters())
                         .row("nodes", cluster.nodes().keySet());
-        ReplicaView replicas = cluster.replicas();
+        ReplicaView replicas = ReplicaView.of(cluster);
         if (replicas != null) {
             table.row("replicas wanted", replicas.factor());
             table.row("replicas", replicas.sentence());
         }
-        if (!cluster.kafkaAddresses().isEmpty()) {
-            table.row("kafka bootstrap", String.join(",", cluster.kafkaAddresses()));
+        List<String> kafka =
+                cluster.nodes().values().stream()
+                        .flatMap(node -> node.kafkaAddr().stream())
+                        .toList();
+        if (!kafka.isEmpty()) {
+            table.row("kafka bootstrap", String.join(",", kafka));
         }
-        HealthVerdict.in(group.root().connect(spec.commandLine(), server).ask(new Command.Health()))
+        ClusterHealth.verdictIn(
+                        group.root().connect(spec.commandLine(), server).ask(new Command.Health()))
                 .ifPresent(
                         verdict -> {
-                            verdict.levels()
-                                    .ifPresent(
-                                            levels -> table.row("feature level", levels.summary()));
+                            verdict.featureLevel()
+                                    .map(ClusterUpgradeCommand::summary)
+                                    .ifPresent(level -> table.row("feature level", level));
                             table.row("health", summary(verdict));
                         });
         return table.text();
     }
 
-    private static String summary(HealthVerdict verdict) {
+    private static String summary(HealthReport verdict) {
         return verdict.reasons().isEmpty()
-                ? verdict.word()
-                : verdict.word() + "; 'walrus cluster health' gives the reasons";
+                ? verdict.verdict()
+                : verdict.verdict() + "; 'walrus cluster health' gives the reasons";
     }
 }

@@ -3,6 +3,8 @@ package io.walrus.cli.cluster;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.MetricsReport.NodeUsage;
 import io.walrus.text.ByteSize;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,7 +45,7 @@ final class ClusterNodesCommand implements Runnable {
         group.showMetrics(spec, server, format, ClusterNodesCommand::table);
     }
 
-    private static String table(ClusterView cluster) {
+    private static String table(MetricsReport cluster) {
         TextTable table =
                 new TextTable()
                         .numbers("NODE")
@@ -52,48 +54,48 @@ final class ClusterNodesCommand implements Runnable {
                         .words("RAFT")
                         .numbers("REPLICATED");
         // Optional columns come last, so that the others keep their positions for scripts.
-        Map<String, Function<ClusterView.Node, Optional<Object>>> optional = new LinkedHashMap<>();
-        optional.put("KAFKA", node -> Optional.ofNullable(node.kafkaAddress()));
-        optional.put("ZONE", node -> Optional.ofNullable(node.zone()));
-        optional.put("LEADS", node -> Optional.ofNullable(node.partitionsLed()));
-        optional.put("STORED", node -> Optional.ofNullable(node.storedBytes()).map(ByteSize::text));
-        optional.put("FREE", node -> Optional.ofNullable(node.freeBytes()).map(ByteSize::text));
+        Map<String, Function<Integer, Optional<?>>> optional = new LinkedHashMap<>();
+        Map<Integer, MetricsReport.Member> nodes = cluster.nodes();
+        Function<Integer, Optional<NodeUsage>> usage =
+                id -> Optional.ofNullable(cluster.nodeUsage().get(id));
+        optional.put("KAFKA", id -> nodes.get(id).kafkaAddr());
+        optional.put("ZONE", id -> nodes.get(id).zone());
+        optional.put("LEADS", id -> usage.apply(id).map(NodeUsage::partitionsLed));
         optional.put(
-                "RAFT TLS",
-                node -> Optional.ofNullable(node.raftTls()).map(isOn -> isOn ? "yes" : "no"));
+                "STORED",
+                id -> usage.apply(id).flatMap(NodeUsage::storedBytes).map(ByteSize::text));
+        optional.put(
+                "FREE", id -> usage.apply(id).flatMap(NodeUsage::freeBytes).map(ByteSize::text));
+        optional.put("RAFT TLS", id -> nodes.get(id).raftTls().map(isOn -> isOn ? "yes" : "no"));
         optional.put(
                 "UNCOMPRESSED",
-                node ->
-                        Optional.ofNullable(node.logicalBytes())
-                                .filter(bytes -> !bytes.equals(node.storedBytes()))
+                id ->
+                        usage.apply(id)
+                                .filter(node -> !node.logicalBytes().equals(node.storedBytes()))
+                                .flatMap(NodeUsage::logicalBytes)
                                 .map(ByteSize::text));
         optional.values()
                 .removeIf(
-                        column ->
-                                cluster.nodes().values().stream()
-                                        .map(column)
-                                        .allMatch(Optional::isEmpty));
+                        column -> nodes.keySet().stream().map(column).allMatch(Optional::isEmpty));
         optional.keySet().forEach(table::words);
-        cluster.nodes()
-                .forEach(
-                        (id, node) -> {
-                            List<Object> row =
-                                    new ArrayList<>(
-                                            Arrays.asList(
-                                                    id,
-                                                    cluster.roleOf(id, role(cluster, id)),
-                                                    node.clientAddress(),
-                                                    node.raftAddress(),
-                                                    cluster.replicated().get(id)));
-                            optional.values()
-                                    .forEach(column -> row.add(column.apply(node).orElse(null)));
-                            table.row(row.toArray());
-                        });
+        for (int id : nodes.keySet()) {
+            MetricsReport.LogIndex replicated = cluster.replication().get(id);
+            List<Object> row =
+                    new ArrayList<>(
+                            Arrays.asList(
+                                    id,
+                                    ClusterCommand.roleOf(cluster, id, role(cluster, id)),
+                                    nodes.get(id).clientAddr(),
+                                    nodes.get(id).addr(),
+                                    replicated == null ? null : replicated.index()));
+            optional.values().forEach(column -> row.add(column.apply(id).orElse(null)));
+            table.row(row.toArray());
+        }
         return table.text();
     }
 
-    private static String role(ClusterView cluster, Integer id) {
-        if (id.equals(cluster.leader())) {
+    private static String role(MetricsReport cluster, Integer id) {
+        if (id.equals(cluster.currentLeader())) {
             return "leader";
         }
         return cluster.voters().contains(id) ? "voter" : "learner";

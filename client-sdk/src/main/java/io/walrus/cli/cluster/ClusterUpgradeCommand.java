@@ -13,6 +13,9 @@ import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.report.FeatureLevels;
+import io.walrus.report.HealthReport;
+import io.walrus.report.ReportJson;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -68,7 +71,7 @@ final class ClusterUpgradeCommand implements Runnable {
         } finally {
             if (isJson) {
                 FeatureLevels now = isUpgraded ? levelsOf(connection) : levels;
-                JsonObject json = now.json().copy().put("target", target);
+                JsonObject json = ReportJson.write(now).put("target", target);
                 root.writeLine(json.put("upgraded", isUpgraded).encode());
             }
         }
@@ -79,13 +82,13 @@ final class ClusterUpgradeCommand implements Runnable {
         if (reply instanceof Reply.Err err && err.code() != ErrorCode.NO_COMMAND) {
             throw ServerConnection.refused(err);
         }
-        HealthVerdict verdict =
-                HealthVerdict.in(reply)
+        HealthReport verdict =
+                ClusterHealth.verdictIn(reply)
                         .orElseThrow(
                                 () ->
                                         refused(
                                                 "this node runs an earlier release; restart every node with the new version first"));
-        return verdict.levels()
+        return verdict.featureLevel()
                 .orElseThrow(() -> refused("this node is starting or stopping; try again"));
     }
 
@@ -111,21 +114,56 @@ final class ClusterUpgradeCommand implements Runnable {
     private static String plan(FeatureLevels levels, int target) {
         String now = "The cluster is at feature level " + levels.current();
         if (target == levels.current()) {
-            return now + (levels.higher().isEmpty() ? ", which is the newest." : ".");
+            return now + (levels.higherLevels().isEmpty() ? ", which is the newest." : ".");
         }
-        List<JsonObject> steps = levels.higher().subList(0, target - levels.current());
+        List<FeatureLevels.Level> steps =
+                levels.higherLevels().subList(0, target - levels.current());
         TextTable table = new TextTable().numbers("LEVEL").words("ENABLES");
-        steps.forEach(step -> table.row(step.getInteger("level"), step.getString("enables")));
+        steps.forEach(step -> table.row(step.level(), step.enables()));
         var text = new StringBuilder(now + ".\n\n" + table.text() + "\n\n");
         if (!levels.waiting().isEmpty()) {
-            text.append(levels.waiting()).append('\n');
+            text.append(waiting(levels)).append('\n');
         }
         text.append(
                 "The level cannot be lowered again. At level %d, no node can join with, or return to, a release before %s."
-                        .formatted(
-                                target, steps.get(steps.size() - 1).getString("oldest_release")));
-        levels.obstaclesTo(target).forEach(obstacle -> text.append('\n').append(obstacle));
+                        .formatted(target, steps.get(steps.size() - 1).oldestRelease()));
+        levels.olderMembers().stream()
+                .filter(member -> member.level() < target)
+                .map(ClusterUpgradeCommand::describe)
+                .forEach(obstacle -> text.append('\n').append(obstacle));
         return text.toString();
+    }
+
+    private static String describe(FeatureLevels.Member member) {
+        return member.level() == 0
+                ? "Node %d is down or runs an earlier release: start it with the new version, or remove it."
+                        .formatted(member.node())
+                : "Node %d supports only level %d: restart it with the new version."
+                        .formatted(member.node(), member.level());
+    }
+
+    /** A sentence about the background work that needs a higher level, or an empty string. */
+    static String waiting(FeatureLevels levels) {
+        List<String> work = levels.waiting();
+        return work.isEmpty() ? "" : "Waiting for an upgrade: " + String.join("; ", work) + ".";
+    }
+
+    /** The level, and whether a higher one is possible. */
+    static String summary(FeatureLevels levels) {
+        int current = levels.current();
+        if (levels.higherLevels().isEmpty()) {
+            return current + " (the newest)";
+        }
+        return levels.possible() > current
+                ? "%d ('%s' can raise it to %d)"
+                        .formatted(current, command(levels), levels.possible())
+                : current + " (not every node is known to support a higher one)";
+    }
+
+    /** The command that raises the level as far as possible. */
+    private static String command(FeatureLevels levels) {
+        return "walrus cluster upgrade"
+                + (levels.possible() < levels.newest() ? " --to " + levels.possible() : "");
     }
 
     private boolean upgrade(
@@ -137,7 +175,7 @@ final class ClusterUpgradeCommand implements Runnable {
             String why = "nothing was changed, because not every node supports feature level ";
             throw refused(
                     levels.possible() > levels.current()
-                            ? "%s%d; '%s' works now".formatted(why, target, levels.command())
+                            ? "%s%d; '%s' works now".formatted(why, target, command(levels))
                             : why + target);
         }
         if (isDryRun) {

@@ -3,10 +3,12 @@ package io.walrus.cli.cluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.cluster.ClusterHealth.NodeAnswer;
-import io.walrus.cli.cluster.HealthVerdict.Reason;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.protocol.HealthCode;
+import io.walrus.report.HealthReport;
+import io.walrus.report.HealthReport.Reason;
+import io.walrus.report.MetricsReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,10 +27,10 @@ final class EarlierReleaseHealth {
 
     private EarlierReleaseHealth() {}
 
-    /** The nodes that do not answer are left to the caller. */
-    static HealthVerdict of(
+    /** The nodes that do not answer, and with them the overall verdict, are left to the caller. */
+    static HealthReport of(
             ServerConnection connection,
-            ClusterView cluster,
+            MetricsReport cluster,
             List<NodeAnswer> nodes,
             @Nullable ReplicaView replicas) {
         Map<String, Map<String, JsonObject>> topics =
@@ -39,7 +41,10 @@ final class EarlierReleaseHealth {
         List<NodeAnswer> answering = nodes.stream().filter(node -> node.view() != null).toList();
         Set<Integer> unwritable =
                 nodes.stream()
-                        .filter(node -> node.view() == null || node.view().isDiskFull())
+                        .filter(
+                                node ->
+                                        node.view() == null
+                                                || node.view().host().diskFull().orElse(false))
                         .map(NodeAnswer::id)
                         .collect(Collectors.toSet());
 
@@ -61,27 +66,29 @@ final class EarlierReleaseHealth {
                     0,
                     "A restore from a backup is unfinished. Wait for 'walrus restore', or run it again.");
         }
-        return new HealthVerdict(
+        return new HealthReport(
+                "",
                 health.reasons,
+                0,
                 answering.stream().map(NodeAnswer::id).toList(),
-                topics.size(),
-                visible,
+                List.of(),
                 Optional.empty(),
-                List.of());
+                topics.size(),
+                visible);
     }
 
-    private void checkLeader(ClusterView cluster, List<NodeAnswer> answering) {
+    private void checkLeader(MetricsReport cluster, List<NodeAnswer> answering) {
         Set<Integer> leaders =
                 answering.stream()
                         .map(NodeAnswer::view)
-                        .filter(ClusterView::hasLeader)
-                        .map(ClusterView::leader)
+                        .filter(MetricsReport::hasLeader)
+                        .map(MetricsReport::currentLeader)
                         .collect(Collectors.toSet());
         if (!cluster.hasLeader() || leaders.size() > 1) {
             String problem =
                     cluster.hasLeader()
                             ? "The nodes disagree about the metadata leader: " + leaders
-                            : "Node " + cluster.nodeId() + " does not know of a metadata leader";
+                            : "Node " + cluster.id() + " does not know of a metadata leader";
             add(
                     HealthCode.NO_METADATA_LEADER,
                     0,
@@ -109,7 +116,7 @@ final class EarlierReleaseHealth {
     }
 
     private void checkNode(NodeAnswer node) {
-        for (String stall : node.view().stalls()) {
+        for (String stall : describe(node.view().stalled())) {
             String message =
                     "On node %d, %s. The node's log has the cause.".formatted(node.id(), stall);
             if (stall.startsWith("the seal") || stall.startsWith("the rollover")) {
@@ -118,13 +125,33 @@ final class EarlierReleaseHealth {
                 add(HealthCode.COPY_STALLED, node.id(), message);
             }
         }
-        if (node.view().isDiskFull()) {
+        if (node.view().host().diskFull().orElse(false)) {
             add(
                     HealthCode.DISK_FULL,
                     node.id(),
                     "Node %d cannot write, because its disk is full. Free some space."
                             .formatted(node.id()));
         }
+    }
+
+    private static List<String> describe(MetricsReport.Stalled stalled) {
+        List<String> stalls = new ArrayList<>();
+        for (MetricsReport.Stall stall : stalled.longest()) {
+            stalls.add(
+                    "the %s of segment %d of %s has made no progress for %d s (%s)"
+                            .formatted(
+                                    stall.operation(),
+                                    stall.segment(),
+                                    stall.topic(),
+                                    stall.millis() / 1_000,
+                                    stall.cause()));
+        }
+        int more = stalled.count() - stalls.size();
+        if (more > 0) {
+            stalls.add(
+                    more + (more == 1 ? " more segment is stalled" : " more segments are stalled"));
+        }
+        return stalls;
     }
 
     private void add(HealthCode code, int node, String message) {

@@ -1,8 +1,9 @@
 package io.walrus.cli.cluster;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.HealthCode;
+import io.walrus.report.HealthReport;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.MetricsReport.Copy;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -14,20 +15,18 @@ import java.util.stream.Stream;
  * @param lagging how many of these only that node knows of, because its followers lag
  * @param copying the segments that are being copied to that node
  */
-record ReplicaView(int factor, long tooFew, long lagging, List<JsonObject> copying) {
+record ReplicaView(int factor, long tooFew, long lagging, List<Copy> copying) {
 
     /** Null if the node says nothing: an earlier release does not. */
-    static ReplicaView of(JsonObject metrics) {
-        JsonObject replicas = metrics.getJsonObject("replicas");
-        return replicas == null
+    static ReplicaView of(MetricsReport metrics) {
+        MetricsReport.Replicas all = metrics.replicas().orElse(null);
+        return all == null
                 ? null
                 : new ReplicaView(
-                        replicas.getInteger("factor", 1),
-                        replicas.getLong("segments_with_too_few", 0L),
-                        replicas.getLong("lagging_segments", 0L),
-                        replicas.getJsonArray("copying", new JsonArray()).stream()
-                                .map(JsonObject.class::cast)
-                                .toList());
+                        all.factor(),
+                        all.segmentsWithTooFew(),
+                        all.laggingSegments(),
+                        all.copying());
     }
 
     /** Adds what only another node knows. */
@@ -40,10 +39,10 @@ record ReplicaView(int factor, long tooFew, long lagging, List<JsonObject> copyi
     }
 
     /** Takes the count from a verdict, which is newer, so that the two cannot disagree. */
-    ReplicaView asOf(HealthVerdict verdict) {
+    ReplicaView asOf(HealthReport verdict) {
         long count =
                 verdict.withCode(HealthCode.TOO_FEW_REPLICAS)
-                        .mapToLong(HealthVerdict.Reason::count)
+                        .mapToLong(HealthReport.Reason::count)
                         .findFirst()
                         .orElse(verdict.reasons().isEmpty() ? 0 : tooFew);
         return new ReplicaView(factor, count, lagging, copying);
@@ -61,10 +60,10 @@ record ReplicaView(int factor, long tooFew, long lagging, List<JsonObject> copyi
         return copying.isEmpty()
                 ? missing
                 : "%s, copying %d (%d of %d entries)"
-                        .formatted(missing, copying.size(), sum("copied"), sum("entries"));
-    }
-
-    private long sum(String key) {
-        return copying.stream().mapToLong(copy -> copy.getLong(key, 0L)).sum();
+                        .formatted(
+                                missing,
+                                copying.size(),
+                                copying.stream().mapToLong(Copy::copied).sum(),
+                                copying.stream().mapToLong(Copy::entries).sum());
     }
 }

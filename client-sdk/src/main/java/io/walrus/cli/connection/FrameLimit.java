@@ -9,6 +9,8 @@ import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.report.ReportJson;
+import io.walrus.report.ServerInfo;
 import java.util.List;
 import java.util.Optional;
 
@@ -32,10 +34,11 @@ public record FrameLimit(int bytesMax, int marginBytes, int recordBytesMax) {
     public static FrameLimit of(Reply hello) {
         JsonObject json =
                 hello instanceof Reply.Json text ? ServerConnection.json(text) : new JsonObject();
+        ServerInfo server = ReportJson.read(json, ServerInfo.class);
         return new FrameLimit(
-                json.getInteger("frame_bytes_max", FrameParser.FRAME_BYTES_MAX),
-                Math.min(FrameParser.MARGIN_BYTES, json.getInteger("frame_margin_bytes", 0)),
-                Math.min(FrameParser.RECORD_BYTES_MAX, json.getInteger("record_bytes_max", 0)));
+                server.frameBytesMax() == 0 ? FrameParser.FRAME_BYTES_MAX : server.frameBytesMax(),
+                Math.min(FrameParser.MARGIN_BYTES, server.frameMarginBytes()),
+                Math.min(FrameParser.RECORD_BYTES_MAX, server.recordBytesMax()));
     }
 
     /** The size of the largest entry that can be imported or restored, without the margin. */

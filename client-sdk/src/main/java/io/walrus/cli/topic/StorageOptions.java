@@ -1,6 +1,5 @@
 package io.walrus.cli.topic;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -12,6 +11,8 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.ReportJson;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -192,9 +193,13 @@ final class StorageOptions {
     }
 
     static Optional<String> upgradeWarning(ServerConnection connection) {
-        JsonObject node =
-                ServerConnection.json((Reply.Json) connection.call(new Command.Metrics()));
-        return node.getInteger("feature_level", 0) >= LEVEL
+        return ReportJson.read(
+                                        ServerConnection.json(
+                                                (Reply.Json)
+                                                        connection.call(new Command.Metrics())),
+                                        MetricsReport.class)
+                                .featureLevel()
+                        >= LEVEL
                 ? Optional.empty()
                 : Optional.of(
                         "warning: nothing is compressed or compacted until you run 'walrus cluster upgrade'");

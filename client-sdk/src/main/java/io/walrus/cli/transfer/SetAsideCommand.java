@@ -2,7 +2,6 @@ package io.walrus.cli.transfer;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -20,6 +19,9 @@ import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.SetAsideRequest;
 import io.walrus.protocol.StoredRecord;
+import io.walrus.report.ReportJson;
+import io.walrus.report.SetAsideList;
+import io.walrus.report.SetAsideList.Copy;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -63,33 +65,6 @@ public final class SetAsideCommand implements Runnable {
         throw WalrusCommand.subcommandMissing(spec);
     }
 
-    /** A row of the reply to {@link SetAsideRequest.ListSetAside}. */
-    private record Copy(JsonObject row) {
-        @Nullable Integer partition() {
-            return row.getBoolean("partitioned") ? row.getInteger("partition") : null;
-        }
-
-        String name() {
-            return row.getString("topic") + (partition() == null ? "" : "@" + partition());
-        }
-
-        int segment() {
-            return row.getInteger("segment");
-        }
-
-        long generation() {
-            return row.getLong("generation");
-        }
-
-        long from() {
-            return row.getLong("from");
-        }
-
-        long end() {
-            return row.getLong("end");
-        }
-    }
-
     /** What the subcommands have in common. */
     abstract static class OnCopies implements Runnable {
         @Spec CommandSpec spec;
@@ -109,12 +84,15 @@ public final class SetAsideCommand implements Runnable {
                             : WalrusCommand.topicOrPartition(command, topic);
             connection = root().connectToOneNode(command, server);
             var copies = new ArrayList<Copy>();
-            JsonObject page;
+            SetAsideList page;
             do {
                 var request = new SetAsideRequest.ListSetAside(topics, copies.size());
-                page = ServerConnection.json((Reply.Json) connection.call(request));
-                page.getJsonArray("copies").forEach(row -> copies.add(new Copy((JsonObject) row)));
-            } while (copies.size() < page.getInteger("count"));
+                page =
+                        ReportJson.read(
+                                ServerConnection.json((Reply.Json) connection.call(request)),
+                                SetAsideList.class);
+                copies.addAll(page.copies());
+            } while (copies.size() < page.count());
             return copies;
         }
     }
@@ -137,7 +115,9 @@ public final class SetAsideCommand implements Runnable {
         public void run() {
             List<Copy> copies = copiesOf(topic);
             if (output.format() == OutputFormat.JSON) {
-                root().writeLine(new JsonArray(copies.stream().map(Copy::row).toList()).encode());
+                root().writeLine(
+                                new JsonArray(copies.stream().map(ReportJson::write).toList())
+                                        .encode());
             } else if (copies.isEmpty()) {
                 root().note(nothingOf(topic));
             } else {
@@ -195,7 +175,7 @@ public final class SetAsideCommand implements Runnable {
                                 ExitCode.REFUSED,
                                 "cannot write %s: %s".formatted(file, failure.getMessage()));
             }
-            report(copies.get(0).row().getBoolean("compacted"));
+            report(copies.get(0).isCompacted());
         }
 
         /** An existing file may be the only export of entries that have been deleted since. */
@@ -230,6 +210,7 @@ public final class SetAsideCommand implements Runnable {
                     new SetAsideRequest.ReadSetAside(
                             copy.name(), copy.segment(), copy.generation(), offset);
             var page = (Reply.Batch) connection.call(read);
+            Integer partition = copy.isPartitioned() ? copy.partition() : null;
             damaged += page.entries().get(0).getLong(0);
             for (Buffer entry : page.entries().subList(1, page.entries().size())) {
                 if (entry.getByte(Long.BYTES) != 0 && !includesUndecided) {
@@ -238,7 +219,7 @@ public final class SetAsideCommand implements Runnable {
                 }
                 var place = new Place(copy.segment(), entry.getLong(0));
                 var stored = StoredRecord.decode(entry.slice(Long.BYTES + 1, entry.length()));
-                writeLine(EntryLine.of(place, stored, copy.partition()).write().getBytes(), out);
+                writeLine(EntryLine.of(place, stored, partition).write().getBytes(), out);
                 exported++;
             }
             return page.nextOffset();

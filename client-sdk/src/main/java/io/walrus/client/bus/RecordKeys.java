@@ -2,12 +2,10 @@ package io.walrus.client.bus;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClient;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.FrameParser;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.report.ServerInfo;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -46,17 +44,14 @@ final class RecordKeys {
             return Future.succeededFuture();
         }
         askedNanos = nanoClock.getAsLong();
-        return client.send(new Command.Hello()).map(this::learn).otherwiseEmpty().mapEmpty();
+        return client.serverInfo().map(this::learn).otherwiseEmpty().mapEmpty();
     }
 
-    private Reply learn(Reply reply) {
-        if (reply instanceof Reply.Json json) {
-            var hello = new JsonObject(json.text());
-            if (hello.getBoolean("records", false)) {
-                frameBytesMax = hello.getInteger("frame_bytes_max");
-            }
+    private ServerInfo learn(ServerInfo server) {
+        if (server.records()) {
+            frameBytesMax = server.frameBytesMax();
         }
-        return reply;
+        return server;
     }
 
     /** Returns the message without its record key if the cluster might not accept it with one. */

@@ -9,7 +9,9 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
+import io.walrus.report.MetricsReport;
 import io.walrus.scripted.ScriptedServer;
+import java.util.Optional;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
@@ -212,31 +214,9 @@ class ClusterCommandsTest extends CliAtServer {
 
     @Test
     void aNodeOnAllInterfacesIsAskedAtItsRaftHost() {
-        assertThat(
-                        new ClusterView.Node(
-                                        "10.1.2.3:6000",
-                                        "0.0.0.0:8080",
-                                        null,
-                                        null,
-                                        null,
-                                        null,
-                                        null,
-                                        null,
-                                        null)
-                                .reachableAddress())
+        assertThat(ClusterHealth.reachableAddress(member("10.1.2.3:6000", "0.0.0.0:8080")))
                 .isEqualTo("10.1.2.3:8080");
-        assertThat(
-                        new ClusterView.Node(
-                                        "10.1.2.3:6000",
-                                        "10.9.9.9:8080",
-                                        null,
-                                        null,
-                                        null,
-                                        null,
-                                        null,
-                                        null,
-                                        null)
-                                .reachableAddress())
+        assertThat(ClusterHealth.reachableAddress(member("10.1.2.3:6000", "10.9.9.9:8080")))
                 .isEqualTo("10.9.9.9:8080");
     }
 
@@ -344,5 +324,10 @@ class ClusterCommandsTest extends CliAtServer {
                 "replication":{"1":{"index":81},"2":{"index":82}}}"""
                         .formatted(
                                 id, id == leader ? "Leader" : "Follower", leader, first, second));
+    }
+
+    private static MetricsReport.Member member(String raft, String client) {
+        return new MetricsReport.Member(
+                raft, client, Optional.empty(), Optional.empty(), Optional.empty());
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.node.assembly;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
@@ -36,6 +37,8 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.ReportJson;
 import io.walrus.text.HostPort;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -215,8 +218,14 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     }
 
     @Override
-    public Map<String, Object> conditions() {
-        return wiring.dataPlane().map(plane -> plane.survey().report()).orElse(Map.of());
+    public MetricsReport.Host conditions() {
+        return wiring.dataPlane()
+                .map(
+                        plane ->
+                                ReportJson.read(
+                                        new JsonObject(plane.survey().report()),
+                                        MetricsReport.Host.class))
+                .orElse(MetricsReport.Host.UNKNOWN);
     }
 
     @Override

@@ -1,7 +1,5 @@
 package io.walrus.node.adapter.verb;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GiveUpSegment;
@@ -23,6 +21,8 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import io.walrus.report.MissingSegments;
+import io.walrus.report.ReportJson;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -243,33 +243,28 @@ public final class Losses {
         Map<Long, TopicMetadata> byId =
                 view.topics().values().stream()
                         .collect(Collectors.toMap(TopicMetadata::id, Function.identity()));
-        var rows = new JsonArray();
-        lost.stream().limit(LISTED_MAX).forEach(one -> rows.add(row(view, one, byId)));
-        return new Reply.Json(
-                new JsonObject()
-                        .put("count", lost.size())
-                        .put("segments", rows)
-                        .put(
-                                "uses_transactions",
-                                view.topic(TopicKind.TRANSACTIONS_TOPIC).isPresent())
-                        .encode());
+        var listing =
+                new MissingSegments(
+                        lost.size(),
+                        lost.stream().limit(LISTED_MAX).map(one -> row(view, one, byId)).toList(),
+                        view.topic(TopicKind.TRANSACTIONS_TOPIC).isPresent());
+        return new Reply.Json(ReportJson.write(listing).encode());
     }
 
-    private static JsonObject row(ClusterMetadata view, Lost lost, Map<Long, TopicMetadata> byId) {
+    private static MissingSegments.Segment row(
+            ClusterMetadata view, Lost lost, Map<Long, TopicMetadata> byId) {
         Optional<GroupTopic> group = GroupTopic.of(lost.topic().name());
         TopicMetadata partition = group.map(one -> byId.get(one.topicId())).orElse(lost.topic());
         SegmentMetadata segment = lost.segment();
 
-        var row =
-                new JsonObject()
-                        .put("topic", partition.topicName())
-                        .put("partition", partition.partition())
-                        .put("holds", lost.topic().kind().label())
-                        .put("segment", segment.number())
-                        .put("remaining_replicas", new JsonArray(segment.holders(view)))
-                        .put("given_up", segment.isGivenUp());
-        group.ifPresent(one -> row.put("group", one.group()));
-        segment.count().ifPresent(count -> row.put("entries", count));
-        return row;
+        return new MissingSegments.Segment(
+                partition.topicName(),
+                partition.partition(),
+                lost.topic().kind().label(),
+                segment.number(),
+                segment.holders(view),
+                segment.isGivenUp(),
+                group.map(GroupTopic::group),
+                segment.count());
     }
 }

@@ -1,8 +1,6 @@
 package io.walrus.node.adapter.verb;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -19,6 +17,8 @@ import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.SetAsideRequest;
+import io.walrus.report.ReportJson;
+import io.walrus.report.SetAsideList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -68,10 +68,8 @@ final class SetAsideHandlers {
                 copies.list(view).stream()
                         .filter(one -> covers(topics, one.segment().topic().name()))
                         .toList();
-        var rows = new JsonArray();
-        all.stream().skip(skipped).limit(LISTED_MAX).forEach(copy -> rows.add(row(view, copy)));
-        return new Reply.Json(
-                new JsonObject().put("count", all.size()).put("copies", rows).encode());
+        var rows = all.stream().skip(skipped).limit(LISTED_MAX).map(one -> row(view, one)).toList();
+        return new Reply.Json(ReportJson.write(new SetAsideList(all.size(), rows)).encode());
     }
 
     private CompletionStage<Reply> read(ClusterMetadata view, SetAsideRequest.ReadSetAside read) {
@@ -107,17 +105,17 @@ final class SetAsideHandlers {
                 || ClientRequests.storedName(topics).equals(partition);
     }
 
-    private static JsonObject row(ClusterMetadata view, Copy copy) {
+    private static SetAsideList.Copy row(ClusterMetadata view, Copy copy) {
         TopicMetadata topic = copy.segment().topic().knownIn(view).orElseThrow();
-        return new JsonObject()
-                .put("topic", topic.topicName())
-                .put("partition", topic.partition())
-                .put("partitioned", view.topic(topic.topicName() + "@1").isPresent())
-                .put("compacted", TopicSettings.isCompactionEnabled(topic.settings()))
-                .put("segment", copy.segment().number())
-                .put("generation", copy.segment().generation())
-                .put("from", copy.from())
-                .put("end", copy.end());
+        return new SetAsideList.Copy(
+                topic.topicName(),
+                topic.partition(),
+                view.topic(topic.topicName() + "@1").isPresent(),
+                TopicSettings.isCompactionEnabled(topic.settings()),
+                copy.segment().number(),
+                copy.segment().generation(),
+                copy.from(),
+                copy.end());
     }
 
     private static Reply batch(int segment, SetAsideReader.Page page) {

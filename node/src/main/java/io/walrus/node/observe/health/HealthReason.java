@@ -1,6 +1,9 @@
 package io.walrus.node.observe.health;
 
 import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.Partition;
+import io.walrus.report.HealthReport;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
@@ -23,9 +26,11 @@ public record HealthReason(HealthCode code, int node, long count, String topic, 
         return new HealthReason(code, node, 1, "", detail);
     }
 
-    /** For a client that may not know of the topic. */
-    HealthReason withoutDetail() {
-        return new HealthReason(code, node, count, "", "");
+    /** Leaves the detail out if the client may not know of the topic. */
+    HealthReport.Reason report(Predicate<String> visible) {
+        boolean isShown = topic.isEmpty() || visible.test(Partition.of(topic).topic());
+        HealthReason shown = isShown ? this : new HealthReason(code, node, count, "", "");
+        return HealthReport.Reason.of(code, node, count, shown.message());
     }
 
     /** Says what is wrong and what to do, in two sentences. */

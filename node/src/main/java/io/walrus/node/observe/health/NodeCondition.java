@@ -1,10 +1,11 @@
 package io.walrus.node.observe.health;
 
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.HealthCode;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.ReportJson;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -84,85 +85,73 @@ public record NodeCondition(
     }
 
     /** The reply to another node's HEALTH. */
-    public String toJson() {
-        var rows = new JsonArray();
-        for (HealthReason fault : faults) {
-            rows.add(
-                    new JsonObject()
-                            .put("code", fault.code().label())
-                            .put("count", fault.count())
-                            .put("topic", fault.topic())
-                            .put("detail", fault.detail()));
+    private record Report(
+            int id,
+            int metadataLeader,
+            boolean hasLease,
+            long laggingSegments,
+            List<Fault> faults,
+            int featureLevel,
+            List<String> waitingForUpgrade,
+            int setAsideSegments) {}
+
+    /** The code is text, because a later release may send one that this node does not know. */
+    private record Fault(String code, long count, String topic, String detail) {
+        static Fault of(HealthReason fault) {
+            return new Fault(fault.code().label(), fault.count(), fault.topic(), fault.detail());
         }
-        return new JsonObject()
-                .put("id", id)
-                .put("metadata_leader", metadataLeader)
-                .put("has_lease", hasLease)
-                .put("lagging_segments", laggingSegments)
-                .put("faults", rows)
-                .put("feature_level", featureLevel)
-                .put("waiting_for_upgrade", new JsonArray(waitingForUpgrade))
-                .put("set_aside_segments", setAsideSegments)
-                .encode();
+
+        HealthReason on(int node) {
+            return HealthCode.labelled(code)
+                    .map(known -> new HealthReason(known, node, count, topic, detail))
+                    .orElseGet(() -> HealthReason.of(HealthCode.OTHER, node, code));
+        }
+    }
+
+    public String toJson() {
+        var report =
+                new Report(
+                        id,
+                        metadataLeader,
+                        hasLease,
+                        laggingSegments,
+                        faults.stream().map(Fault::of).toList(),
+                        featureLevel,
+                        waitingForUpgrade,
+                        setAsideSegments);
+        return ReportJson.write(report).encode();
     }
 
     public static NodeCondition fromJson(JsonObject json) {
-        int id = json.getInteger("id");
+        Report node = ReportJson.read(json, Report.class);
         return new NodeCondition(
-                id,
-                json.getInteger("metadata_leader"),
-                json.getBoolean("has_lease"),
-                json.getLong("lagging_segments"),
-                json.getJsonArray("faults").stream()
-                        .map(row -> faultIn((JsonObject) row, id))
-                        .toList(),
+                node.id(),
+                node.metadataLeader(),
+                node.hasLease(),
+                node.laggingSegments(),
+                node.faults().stream().map(fault -> fault.on(node.id())).toList(),
                 true,
-                json.getInteger("feature_level", 0),
-                json.getJsonArray("waiting_for_upgrade", new JsonArray()).stream()
-                        .map(String::valueOf)
-                        .toList(),
-                json.getInteger("set_aside_segments", 0));
-    }
-
-    private static HealthReason faultIn(JsonObject row, int node) {
-        String label = row.getString("code");
-        return HealthCode.labelled(label)
-                .map(
-                        code ->
-                                new HealthReason(
-                                        code,
-                                        node,
-                                        row.getLong("count"),
-                                        row.getString("topic"),
-                                        row.getString("detail")))
-                .orElseGet(() -> HealthReason.of(HealthCode.OTHER, node, label));
+                node.featureLevel(),
+                node.waitingForUpgrade(),
+                node.setAsideSegments());
     }
 
     /** Reads what a release without HEALTH reports in its METRICS. */
-    public static NodeCondition fromMetrics(JsonObject metrics) {
-        int id = metrics.getInteger("id");
-        int leader = metrics.getInteger("current_leader", 0);
+    public static NodeCondition fromMetrics(JsonObject json) {
+        MetricsReport node = ReportJson.read(json, MetricsReport.class);
         List<HealthReason> faults = new ArrayList<>();
-        if (metrics.getBoolean("disk_full", false)) {
-            faults.add(HealthReason.of(HealthCode.DISK_FULL, id));
+        if (node.host().diskFull().orElse(false)) {
+            faults.add(HealthReason.of(HealthCode.DISK_FULL, node.id()));
         }
-        JsonArray stalls =
-                metrics.getJsonObject("stalled", new JsonObject())
-                        .getJsonArray("longest", new JsonArray());
-        faults.addAll(
-                LocalFaults.ofStalls(
-                        id, stalls.stream().map(row -> stallIn((JsonObject) row)).toList()));
-        long lagging =
-                metrics.getJsonObject("replicas", new JsonObject()).getLong("lagging_segments", 0L);
-        return new NodeCondition(id, leader, leader > 0, lagging, faults, false);
+        var stalls = node.stalled().longest().stream().map(NodeCondition::stallIn).toList();
+        faults.addAll(LocalFaults.ofStalls(node.id(), stalls));
+        long lagging = node.replicas().map(MetricsReport.Replicas::laggingSegments).orElse(0L);
+        return new NodeCondition(
+                node.id(), node.currentLeader(), node.hasLeader(), lagging, faults, false);
     }
 
-    private static Stalls.Stall stallIn(JsonObject row) {
-        return new Stalls.Stall(
-                Stalls.Kind.valueOf(row.getString("operation").toUpperCase(Locale.ROOT)),
-                row.getString("topic"),
-                row.getInteger("segment"),
-                row.getLong("millis"),
-                row.getString("cause"));
+    private static Stalls.Stall stallIn(MetricsReport.Stall row) {
+        var kind = Stalls.Kind.valueOf(row.operation().toUpperCase(Locale.ROOT));
+        return new Stalls.Stall(kind, row.topic(), row.segment(), row.millis(), row.cause());
     }
 }

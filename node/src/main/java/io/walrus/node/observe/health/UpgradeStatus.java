@@ -1,12 +1,12 @@
 package io.walrus.node.observe.health;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.observe.ClientTopics;
+import io.walrus.report.FeatureLevels;
+import io.walrus.report.FeatureLevels.Level;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -37,37 +37,35 @@ public record UpgradeStatus(
     private static final int NAMED_TOPICS_MAX = 20;
     private static final long NOTABLE_SEGMENT_BYTES = 1 << 20;
 
-    private record Level(int number, String release, String enables) {}
-
     private static final List<Level> LEVELS =
             List.of(
-                    new Level(2, "ee2936d", "address changes"),
-                    new Level(FeatureLevel.REPLICAS, "ee2936d", "more than one replica"),
-                    new Level(FeatureLevel.GROUPS, "ee2936d", "retention and groups"),
+                    new Level(2, "address changes", "ee2936d"),
+                    new Level(FeatureLevel.REPLICAS, "more than one replica", "ee2936d"),
+                    new Level(FeatureLevel.GROUPS, "retention and groups", "ee2936d"),
                     new Level(
                             FeatureLevel.SIZES,
-                            "0.2.0",
-                            "recorded segment sizes, and lost segments that a returning node restores"),
+                            "recorded segment sizes, and lost segments that a returning node restores",
+                            "0.2.0"),
                     new Level(
                             FeatureLevel.RECORDS,
-                            "0.2.0",
-                            "records, partitions, trimming and Kafka clients"),
+                            "records, partitions, trimming and Kafka clients",
+                            "0.2.0"),
                     new Level(
                             FeatureLevel.BATCHES,
-                            "0.2.0",
-                            "faster failovers and shared files for many topics"),
+                            "faster failovers and shared files for many topics",
+                            "0.2.0"),
                     new Level(
                             FeatureLevel.OPERATIONS,
-                            "0.2.0",
-                            "rebalancing, zones, avoiding full disks, group moves and restores"),
+                            "rebalancing, zones, avoiding full disks, group moves and restores",
+                            "0.2.0"),
                     new Level(
                             FeatureLevel.RECOVERY,
-                            "0.3.0",
-                            "compression, compaction, transactions, accepting losses, restoring single topics, and Kafka group configs"),
+                            "compression, compaction, transactions, accepting losses, restoring single topics, and Kafka group configs",
+                            "0.3.0"),
                     new Level(
                             FeatureLevel.SAFEGUARDS,
-                            "0.4.0",
-                            "exact detection of transactions that have lost a part, removing read segments that end in a marker, and a separate pause for each backup"));
+                            "exact detection of transactions that have lost a part, removing read segments that end in a marker, and a separate pause for each backup",
+                            "0.4.0"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
         var supported = new TreeMap<Integer, Integer>();
@@ -152,29 +150,13 @@ public record UpgradeStatus(
                 : Math.max(current, Math.min(common, FeatureLevel.NEWEST));
     }
 
-    JsonObject toJson() {
-        var higher = new JsonArray();
-        for (Level level : LEVELS) {
-            if (current > 0 && level.number() > current) {
-                higher.add(
-                        new JsonObject()
-                                .put("level", level.number())
-                                .put("enables", level.enables())
-                                .put("oldest_release", level.release()));
-            }
-        }
-        var tooOld = new JsonArray();
-        supported.forEach(
-                (node, level) -> {
-                    if (current < FeatureLevel.NEWEST && level < FeatureLevel.NEWEST) {
-                        tooOld.add(new JsonObject().put("node", node).put("level", level));
-                    }
-                });
-        return new JsonObject()
-                .put("current", current)
-                .put("possible", possible())
-                .put("higher_levels", higher)
-                .put("older_members", tooOld)
-                .put("waiting", new JsonArray(waiting));
+    FeatureLevels report() {
+        List<Level> higher = LEVELS.stream().filter(one -> one.level() > current).toList();
+        List<FeatureLevels.Member> older =
+                supported.entrySet().stream()
+                        .map(node -> new FeatureLevels.Member(node.getKey(), node.getValue()))
+                        .filter(node -> Math.max(current, node.level()) < FeatureLevel.NEWEST)
+                        .toList();
+        return new FeatureLevels(current, possible(), higher, older, waiting);
     }
 }

@@ -1,21 +1,23 @@
 package io.walrus.node.observe.health;
 
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.HealthStatus;
-import io.walrus.protocol.Partition;
+import io.walrus.report.HealthReport;
+import io.walrus.report.ReportJson;
 import io.walrus.text.HostPort;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Whether the cluster is healthy, and why not. {@link #of} is the only place that decides this; the
@@ -145,36 +147,27 @@ public record Verdict(
     }
 
     /**
-     * The form that HEALTH and the HTTP port return.
+     * The reply to HEALTH.
      *
      * @param visible whether the client may know of a topic
      */
-    public JsonObject toJson(Predicate<String> visible) {
-        var rows = new JsonArray();
-        for (HealthReason reason : reasons) {
-            boolean isShown =
-                    reason.topic().isEmpty() || visible.test(Partition.of(reason.topic()).topic());
+    public HealthReport report(Predicate<String> visible, long topics, long partitions) {
+        return new HealthReport(
+                status().label(),
+                reasons.stream().map(reason -> reason.report(visible)).toList(),
+                node,
+                partlyChecked,
+                Stream.concat(notes.stream(), upgrade.notes(visible).stream()).toList(),
+                upgrade.current() == 0 ? Optional.empty() : Optional.of(upgrade.report()),
+                topics,
+                partitions);
+    }
 
-            var row =
-                    new JsonObject()
-                            .put("code", reason.code().label())
-                            .put("verdict", reason.code().status().label())
-                            .put("fails_check", reason.code().failsCheck())
-                            .put("count", reason.count())
-                            .put("message", (isShown ? reason : reason.withoutDetail()).message());
-            rows.add(reason.node() == 0 ? row : row.put("node", reason.node()));
-        }
-        JsonObject json =
-                new JsonObject()
-                        .put("verdict", status().label())
-                        .put("reasons", rows)
-                        .put("checked_by", node)
-                        .put("partly_checked", new JsonArray(partlyChecked));
-        List<String> shown = new ArrayList<>(notes);
-        shown.addAll(upgrade.notes(visible));
-        if (!shown.isEmpty()) {
-            json.put("notes", new JsonArray(shown));
-        }
-        return upgrade.current() == 0 ? json : json.put("feature_level", upgrade.toJson());
+    /** The form that the HTTP port returns, which does not count topics. */
+    public JsonObject toJson(Predicate<String> visible) {
+        JsonObject json = ReportJson.write(report(visible, 0, 0));
+        json.remove("topics");
+        json.remove("partitions");
+        return json;
     }
 }

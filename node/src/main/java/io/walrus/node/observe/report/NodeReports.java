@@ -1,10 +1,6 @@
 package io.walrus.node.observe.report;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.vertx.core.json.JsonArray;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
@@ -17,11 +13,16 @@ import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.TopicCensus;
 import io.walrus.protocol.Partition;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.MetricsReport.LogIndex;
+import io.walrus.report.RebalanceReport;
 import io.walrus.report.ReportJson;
+import io.walrus.report.ServerInfo;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -34,8 +35,6 @@ import java.util.function.Supplier;
  */
 public final class NodeReports {
     private static final int QUICK_TOPICS_MAX = 5_000;
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
      * What a server tells of itself to who says hello.
@@ -102,33 +101,41 @@ public final class NodeReports {
 
     /** How the cluster stands, as this node knows it. */
     public String metrics() {
-        RaftStatus status = raft.get();
-        ObjectNode metrics = JsonNodeFactory.instance.objectNode();
-        metrics.put("id", status.nodeId());
-        metrics.put("state", status.role());
-        metrics.put("current_term", status.term());
-        metrics.put("current_leader", status.leader());
-        metrics.put("last_log_index", status.lastLogIndex());
-        metrics.putObject("last_applied").put("index", status.lastAppliedIndex());
-        metrics.set("membership_config", membership(status));
-        ObjectNode replication = metrics.putObject("replication");
-        status.replicatedIndex()
-                .forEach(
-                        (node, index) ->
-                                replication.putObject(node.toString()).put("index", index));
-        ArrayNode draining = metrics.putArray("draining");
-        view.get().draining().forEach(draining::add);
+        RaftStatus own = raft.get();
+        ClusterMetadata now = view.get();
+        var replication = new TreeMap<Integer, LogIndex>();
+        own.replicatedIndex().forEach((node, index) -> replication.put(node, new LogIndex(index)));
+        var nodes = new TreeMap<Integer, MetricsReport.Member>();
+        now.nodes().forEach((id, node) -> nodes.put(id, address(now, node, own)));
+        var membership = new MetricsReport.Membership(List.of(List.copyOf(own.voters())), nodes);
         LongSummaryStatistics open = counts.all();
-        metrics.putObject("open_segments")
-                .put("led", open.getCount())
-                .put("entries", open.getSum());
-        metrics.set("replicas", replicas.summary());
-        metrics.set("stalled", replicas.stalled());
-        metrics.put("retention", view.get().retention().word());
-        metrics.put("feature_level", view.get().featureLevel());
-        replicas.addConditions(metrics);
-        replicas.addBalance(metrics);
-        return text(metrics);
+        var metrics =
+                new MetricsReport(
+                        own.nodeId(),
+                        own.role(),
+                        own.term(),
+                        own.leader(),
+                        own.lastLogIndex(),
+                        new LogIndex(own.lastAppliedIndex()),
+                        new MetricsReport.MembershipConfig(membership),
+                        replication,
+                        List.copyOf(now.draining()),
+                        new MetricsReport.OpenSegments(open.getCount(), open.getSum()),
+                        Optional.of(replicas.summary()),
+                        replicas.stalled(),
+                        now.retention().word(),
+                        now.featureLevel(),
+                        status.diskForecast(),
+                        status.conditions(),
+                        status.clockSkewMillis(),
+                        status.clockWarning(),
+                        Optional.of(
+                                ReportJson.read(
+                                        ReportJson.write(status.rebalancing()),
+                                        RebalanceReport.class)),
+                        replicas.warnings(),
+                        replicas.usage());
+        return ReportJson.write(metrics).encode();
     }
 
     /**
@@ -155,7 +162,7 @@ public final class NodeReports {
             topics = shown.size();
             partitions = shown.stream().mapToLong(TopicMetadata::partitions).sum();
         }
-        return verdict.toJson(visible).put("topics", topics).put("partitions", partitions).encode();
+        return ReportJson.write(verdict.report(visible, topics, partitions)).encode();
     }
 
     /** Whether the topics are too numerous for a report to be built on an event loop. */
@@ -168,73 +175,42 @@ public final class NodeReports {
         return view.topics().size() > QUICK_TOPICS_MAX;
     }
 
-    private ObjectNode membership(RaftStatus status) {
-        ObjectNode config = JsonNodeFactory.instance.objectNode();
-        ObjectNode membership = config.putObject("membership");
-        ArrayNode voters = membership.putArray("configs").addArray();
-        status.voters().forEach(voters::add);
-        ObjectNode nodes = membership.putObject("nodes");
-        ClusterMetadata now = view.get();
-        now.nodes().forEach((id, node) -> nodes.set(id.toString(), address(now, node)));
-        status.encrypted()
-                .forEach(
-                        (id, isEncrypted) -> {
-                            if (nodes.get(id.toString()) instanceof ObjectNode row) {
-                                row.put("raft_tls", isEncrypted);
-                            }
-                        });
-        return config;
-    }
-
-    private static ObjectNode address(ClusterMetadata now, NodeMetadata node) {
-        ObjectNode address = JsonNodeFactory.instance.objectNode();
-        address.put("addr", node.raftAddress());
-        address.put("client_addr", node.clientHost() + ":" + node.clientPort());
-        now.kafkaAddress(node.id())
-                .ifPresent(kafka -> address.put("kafka_addr", kafka.host() + ":" + kafka.port()));
-        String zone = now.traitsOf(node.id()).zone();
-        if (!zone.isEmpty()) {
-            address.put("zone", zone);
-        }
-        return address;
+    private static MetricsReport.Member address(
+            ClusterMetadata now, NodeMetadata node, RaftStatus raft) {
+        return new MetricsReport.Member(
+                node.raftAddress(),
+                node.clientHost() + ":" + node.clientPort(),
+                now.kafkaAddress(node.id()).map(kafka -> kafka.host() + ":" + kafka.port()),
+                Optional.of(now.traitsOf(node.id()).zone()).filter(zone -> !zone.isEmpty()),
+                Optional.ofNullable(raft.encrypted().get(node.id())));
     }
 
     /** The names of all topics that the asker may know of, sorted, as a JSON array. */
     public String topics(Predicate<String> visible) {
-        ArrayNode names = JsonNodeFactory.instance.arrayNode();
+        var names = new JsonArray();
         view.get().topics().values().stream()
                 .filter(topic -> topic.partition() == 0 && !topic.isInternal())
                 .map(TopicMetadata::name)
                 .filter(visible)
                 .forEach(names::add);
-        return text(names);
+        return names.encode();
     }
 
     /** What this server is. Only other nodes are told the id of its store. */
     public String hello(boolean wantsToken, boolean isPeer) {
-        ObjectNode hello = JsonNodeFactory.instance.objectNode();
-        hello.put("server", "walrus");
-        hello.put("version", server.version());
-        hello.put("node", raft.get().nodeId());
-        if (isPeer) {
-            hello.put("store", server.storeId());
-        }
-        hello.put("frame_bytes_max", server.frameBytesMax());
-        hello.put("frame_margin_bytes", server.frameMarginBytes());
-        hello.put("record_bytes_max", server.recordBytesMax());
-        hello.put("records", view.get().featureLevel() >= FeatureLevel.RECORDS);
-        hello.put("auth", wantsToken);
-        ArrayNode verbs = hello.putArray("verbs");
-        server.verbs().forEach(verbs::add);
-        hello.putArray("prefixes").add("FOR");
-        return text(hello);
-    }
-
-    private static String text(JsonNode json) {
-        try {
-            return JSON.writeValueAsString(json);
-        } catch (com.fasterxml.jackson.core.JsonProcessingException impossible) {
-            throw new IllegalStateException("cannot serialize the report as JSON", impossible);
-        }
+        var hello =
+                new ServerInfo(
+                        "walrus",
+                        server.version(),
+                        raft.get().nodeId(),
+                        isPeer ? Optional.of(server.storeId()) : Optional.empty(),
+                        server.frameBytesMax(),
+                        server.frameMarginBytes(),
+                        server.recordBytesMax(),
+                        view.get().featureLevel() >= FeatureLevel.RECORDS,
+                        wantsToken,
+                        server.verbs(),
+                        List.of("FOR"));
+        return ReportJson.write(hello).encode();
     }
 }

@@ -1,20 +1,20 @@
 package io.walrus.node.observe.report;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.PlacementWarnings;
 import io.walrus.node.observe.status.ReplicaCounts;
 import io.walrus.node.observe.status.TopicCensus;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.task.DiskUsage;
-import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Stalls;
+import io.walrus.report.MetricsReport;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 
-/** The holders of each segment and the missing replicas, as JSON. Any thread; no I/O. */
+/** The parts of METRICS about replicas and their placement. Any thread; no I/O. */
 public final class ReplicaReports {
 
     private static final int STALLS_MAX = 10;
@@ -26,84 +26,61 @@ public final class ReplicaReports {
     }
 
     /** How the replicas of the whole cluster stand, for METRICS. */
-    ObjectNode summary() {
+    MetricsReport.Replicas summary() {
         ReplicaCounts counts = status.replicaCounts();
-        ObjectNode summary = JsonNodeFactory.instance.objectNode();
-        summary.put("factor", status.view().replicationFactor());
-        summary.put("segments_with_too_few", counts.segments());
-        summary.put("missing", counts.replicas());
-        summary.put("lost_segments", counts.lost());
-        summary.put("lagging_segments", counts.lagging());
-        ArrayNode copying = summary.putArray("copying");
-        status.copying().forEach(copy -> copying.add(copy(copy)));
-        return summary;
+        return new MetricsReport.Replicas(
+                status.view().replicationFactor(),
+                counts.segments(),
+                counts.replicas(),
+                counts.lost(),
+                counts.lagging(),
+                status.copying().stream().map(ReplicaReports::copy).toList());
     }
 
     /** This node's stalled work, for METRICS: how much there is, and the longest ones. */
-    ObjectNode stalled() {
+    MetricsReport.Stalled stalled() {
         List<Stalls.Stall> stalls = status.stalls();
-        ObjectNode stalled = JsonNodeFactory.instance.objectNode().put("count", stalls.size());
-        ArrayNode longest = stalled.putArray("longest");
-        for (Stalls.Stall stall : stalls.subList(0, Math.min(stalls.size(), STALLS_MAX))) {
-            longest.addObject()
-                    .put("operation", stall.kind().word())
-                    .put("topic", stall.topic())
-                    .put("segment", stall.segment())
-                    .put("millis", stall.millis())
-                    .put("cause", stall.cause());
-        }
-        return stalled;
+        return new MetricsReport.Stalled(
+                stalls.size(),
+                stalls.stream().limit(STALLS_MAX).map(ReplicaReports::stall).toList());
     }
 
-    /** Adds the state of this node's disk and clock to METRICS. */
-    void addConditions(ObjectNode metrics) {
-        status.diskForecast().ifPresent(sentence -> metrics.put("disk_forecast", sentence));
-        status.conditions().forEach(metrics::putPOJO);
-        metrics.put("clock_skew_millis", status.clockSkewMillis());
-        status.clockWarning().ifPresent(sentence -> metrics.put("clock_warning", sentence));
-    }
-
-    /** Adds this node's progress in rebalancing, and the warnings about the cluster, to METRICS. */
-    void addBalance(ObjectNode metrics) {
-        RebalanceReport report = status.rebalancing();
-        ObjectNode rebalance =
-                metrics.putObject("rebalance")
-                        .put("pending_bytes", report.pendingBytes())
-                        .put("pending_leaders", report.pendingLeaders())
-                        .put("moved_bytes", report.movedBytes())
-                        .put("moved_segments", report.movedSegments())
-                        .put("leader_transfers", report.leaderTransfers())
-                        .put("dropped_replicas", report.droppedReplicas())
-                        .put("misplaced_segments", report.misplacedSegments());
-        if (!report.waitingFor().isEmpty()) {
-            rebalance.put("waiting_for", report.waitingFor());
-        }
-        ArrayNode warnings = metrics.putArray("cluster_warnings");
-        PlacementWarnings.of(status).forEach(warnings::add);
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>(PlacementWarnings.of(status));
         if (status.view().restore().isPresent()) {
             warnings.add(
                     "a restore from a backup is unfinished, so wait for 'walrus restore' or run it again");
         }
-        ObjectNode usage = metrics.putObject("node_usage");
+        return warnings;
+    }
+
+    Map<Integer, MetricsReport.NodeUsage> usage() {
+        var usage = new TreeMap<Integer, MetricsReport.NodeUsage>();
         TopicCensus.Counts counts = status.topicCounts();
         Map<Integer, DiskUsage> disks = status.disks();
         for (int id : status.view().nodes().keySet()) {
-            ObjectNode node =
-                    usage.putObject(Integer.toString(id)).put("partitions_led", counts.ledBy(id));
-            DiskUsage disk = disks.get(id);
-            if (disk != null) {
-                node.put("stored_bytes", disk.storedBytes()).put("free_bytes", disk.freeBytes());
-                node.put("logical_bytes", disk.logicalBytes());
-            }
+            Optional<DiskUsage> disk = Optional.ofNullable(disks.get(id));
+            usage.put(
+                    id,
+                    new MetricsReport.NodeUsage(
+                            counts.ledBy(id),
+                            disk.map(DiskUsage::storedBytes),
+                            disk.map(DiskUsage::freeBytes),
+                            disk.map(DiskUsage::logicalBytes)));
         }
+        return usage;
     }
 
-    private static ObjectNode copy(SegmentCopy copy) {
-        ObjectNode row = JsonNodeFactory.instance.objectNode();
-        row.put("topic", copy.segment().topic().name());
-        row.put("segment", copy.segment().number());
-        row.put("copied", copy.copied());
-        row.put("entries", copy.entries());
-        return row;
+    private static MetricsReport.Stall stall(Stalls.Stall stall) {
+        return new MetricsReport.Stall(
+                stall.kind().word(), stall.topic(), stall.segment(), stall.millis(), stall.cause());
+    }
+
+    private static MetricsReport.Copy copy(SegmentCopy copy) {
+        return new MetricsReport.Copy(
+                copy.segment().topic().name(),
+                copy.segment().number(),
+                copy.copied(),
+                copy.entries());
     }
 }

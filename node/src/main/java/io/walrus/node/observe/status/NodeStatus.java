@@ -20,6 +20,7 @@ import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Stalls;
+import io.walrus.report.MetricsReport;
 import io.walrus.text.TimeSpan;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -145,8 +146,8 @@ public interface NodeStatus {
     /**
      * The keys of METRICS that other nodes read: this node's clocks, and whether its disk is full.
      */
-    default Map<String, Object> conditions() {
-        return Map.of();
+    default MetricsReport.Host conditions() {
+        return MetricsReport.Host.UNKNOWN;
     }
 
     /** How far this node's clock is ahead of the other nodes' clocks; negative if it is behind. */

@@ -3,6 +3,8 @@ package io.walrus.node.routing.peer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.ServerCheck;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.report.ReportJson;
+import io.walrus.report.ServerInfo;
 import java.util.Optional;
 
 /**
@@ -23,11 +25,12 @@ public record Peer(int nodeId, String storeId, String address) implements Server
     /** Releases before 0.3.0 report their node, but not their store. */
     @Override
     public Optional<String> mismatch(JsonObject hello) {
-        int foundNode = hello.getInteger("node", 0);
+        ServerInfo found = ReportJson.read(hello, ServerInfo.class);
+        int foundNode = found.node();
         if (foundNode != nodeId) {
             return Optional.of("expected node %d, found node %d".formatted(nodeId, foundNode));
         }
-        String foundStore = hello.getString("store", storeId);
+        String foundStore = found.store().orElse(storeId);
         return foundStore.equals(storeId)
                 ? Optional.empty()
                 : Optional.of(

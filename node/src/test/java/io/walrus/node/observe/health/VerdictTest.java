@@ -9,6 +9,7 @@ import io.walrus.node.observe.event.EventLog;
 import io.walrus.node.observe.metrics.NodeMetrics;
 import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.HealthStatus;
+import io.walrus.report.ReportJson;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ final class VerdictTest {
         assertThat(verdict.reasons()).isEmpty();
         assertThat(verdict.upgrade().possible()).isEqualTo(8);
         assertThat(verdict.upgrade().waiting()).containsExactly("rebalancing");
-        var json = verdict.upgrade().toJson();
+        var json = ReportJson.write(verdict.upgrade().report());
         assertThat(json.getJsonArray("older_members").encode())
                 .isEqualTo("[{\"node\":2,\"level\":8}]");
         assertThat(json.getJsonArray("higher_levels"))
@@ -198,5 +199,19 @@ final class VerdictTest {
                         "walrus_health{node=\"1\"} 1.0",
                         "walrus_health_reason{node=\"1\",reason=\"node_down\"} 1.0",
                         "walrus_health_reason{node=\"1\",reason=\"disk_full\"} 0.0");
+    }
+
+    @Test
+    void conditionKeepsTheKeysThatOtherNodesRead() {
+        String json =
+                """
+        {"id":2,"metadata_leader":1,"has_lease":true,"lagging_segments":4,\
+        "faults":[{"code":"disk_full","count":3,"topic":"t","detail":"d"}],\
+        "feature_level":9,"waiting_for_upgrade":["w"],"set_aside_segments":5}""";
+        var faults = List.of(new HealthReason(HealthCode.DISK_FULL, 2, 3, "t", "d"));
+        var condition = new NodeCondition(2, 1, true, 4, faults, true, 9, List.of("w"), 5);
+
+        assertThat(condition.toJson()).isEqualTo(json);
+        assertThat(NodeCondition.fromJson(new JsonObject(json))).isEqualTo(condition);
     }
 }
