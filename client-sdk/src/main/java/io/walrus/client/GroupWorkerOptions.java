@@ -113,11 +113,6 @@ public final class GroupWorkerOptions {
     }
 
     private static int checked(String name, int least, int millis) {
-        if (millis < least || millis > GroupCommand.HOLD_MILLIS_MAX) {
-            throw new IllegalArgumentException(
-                    "%s must be between %d and %d, got %d"
-                            .formatted(name, least, GroupCommand.HOLD_MILLIS_MAX, millis));
-        }
-        return millis;
+        return Bounds.between(name, millis, least, GroupCommand.HOLD_MILLIS_MAX);
     }
 }

@@ -45,10 +45,7 @@ public final class TableViewOptions {
 
     /** Sets the {@linkplain #getBytesMax() maximum size} in bytes. It must be at least 1. */
     public TableViewOptions setBytesMax(long bytesMax) {
-        if (bytesMax < 1) {
-            throw new IllegalArgumentException("bytesMax must be at least 1, got " + bytesMax);
-        }
-        this.bytesMax = bytesMax;
+        this.bytesMax = Bounds.atLeast("bytesMax", bytesMax, 1);
         return this;
     }
 

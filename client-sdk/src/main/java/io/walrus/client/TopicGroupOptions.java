@@ -84,10 +84,7 @@ public final class TopicGroupOptions {
      * the group covers several partitions.
      */
     public TopicGroupOptions setStartOffset(long topicOffset) {
-        if (topicOffset < 0) {
-            throw new IllegalArgumentException(
-                    "startOffset must be at least 0, got " + topicOffset);
-        }
+        Bounds.atLeast("startOffset", topicOffset, 0);
         setStart(Place.FIRST);
         this.startOffset = OptionalLong.of(topicOffset);
         return this;

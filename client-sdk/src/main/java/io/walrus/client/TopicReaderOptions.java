@@ -131,10 +131,7 @@ public final class TopicReaderOptions {
      * partitions.
      */
     public TopicReaderOptions setStartOffset(long topicOffset) {
-        if (topicOffset < 0) {
-            throw new IllegalArgumentException(
-                    "startOffset must be at least 0, got " + topicOffset);
-        }
+        Bounds.atLeast("startOffset", topicOffset, 0);
         this.startTime = null;
         this.startOffset = OptionalLong.of(topicOffset);
         return this;
@@ -182,10 +179,7 @@ public final class TopicReaderOptions {
      * entries. The id must not be negative.
      */
     public TopicReaderOptions setTopicId(long topicId) {
-        if (topicId < 0) {
-            throw new IllegalArgumentException("topicId must be at least 0, got " + topicId);
-        }
-        this.topicId = topicId;
+        this.topicId = Bounds.atLeast("topicId", topicId, 0);
         return this;
     }
 
@@ -199,7 +193,7 @@ public final class TopicReaderOptions {
 
     /** Sets the maximum number of payload bytes in one read. It must be at least 1. */
     public TopicReaderOptions setReadBytesMax(int readBytesMax) {
-        this.readBytesMax = atLeastOne("readBytesMax", readBytesMax);
+        this.readBytesMax = Bounds.atLeast("readBytesMax", readBytesMax, 1);
         return this;
     }
 
@@ -216,7 +210,7 @@ public final class TopicReaderOptions {
      * 1.
      */
     public TopicReaderOptions setPollMillisMax(int pollMillisMax) {
-        this.pollMillisMax = atLeastOne("pollMillisMax", pollMillisMax);
+        this.pollMillisMax = Bounds.atLeast("pollMillisMax", pollMillisMax, 1);
         return this;
     }
 
@@ -230,7 +224,7 @@ public final class TopicReaderOptions {
 
     /** Sets the maximum number of consecutive retries. It must be at least 1. */
     public TopicReaderOptions setRetriesMax(int retriesMax) {
-        this.retriesMax = atLeastOne("retriesMax", retriesMax);
+        this.retriesMax = Bounds.atLeast("retriesMax", retriesMax, 1);
         return this;
     }
 
@@ -280,18 +274,7 @@ public final class TopicReaderOptions {
      * 0, the cursor is committed only by {@link TopicReader#commit()}.
      */
     public TopicReaderOptions setCommitMillis(int commitMillis) {
-        if (commitMillis < 0) {
-            throw new IllegalArgumentException(
-                    "commitMillis must be at least 0, got " + commitMillis);
-        }
-        this.commitMillis = commitMillis;
+        this.commitMillis = Bounds.atLeast("commitMillis", commitMillis, 0);
         return this;
-    }
-
-    private static int atLeastOne(String name, int value) {
-        if (value < 1) {
-            throw new IllegalArgumentException(name + " must be at least 1, got " + value);
-        }
-        return value;
     }
 }

@@ -50,14 +50,7 @@ public final class TopicTakerOptions {
 
     /** Sets the maximum number of entries that one request takes, from 1 to 2,000. */
     public TopicTakerOptions setEntriesMax(int entriesMax) {
-        if (entriesMax < 1 || Command.BATCH_ENTRIES_MAX < entriesMax) {
-            throw new IllegalArgumentException(
-                    "entriesMax must be between 1 and "
-                            + Command.BATCH_ENTRIES_MAX
-                            + ", got "
-                            + entriesMax);
-        }
-        this.entriesMax = entriesMax;
+        this.entriesMax = Bounds.between("entriesMax", entriesMax, 1, Command.BATCH_ENTRIES_MAX);
         return this;
     }
 

@@ -51,7 +51,7 @@ public final class TopicWriterOptions {
 
     /** Sets how long a batch waits for more entries, in milliseconds. It must not be negative. */
     public TopicWriterOptions setLingerMillis(int lingerMillis) {
-        this.lingerMillis = inRange("lingerMillis", lingerMillis, 0, Integer.MAX_VALUE);
+        this.lingerMillis = Bounds.between("lingerMillis", lingerMillis, 0, Integer.MAX_VALUE);
         return this;
     }
 
@@ -69,7 +69,7 @@ public final class TopicWriterOptions {
      */
     public TopicWriterOptions setBatchEntriesMax(int batchEntriesMax) {
         this.batchEntriesMax =
-                inRange("batchEntriesMax", batchEntriesMax, 1, Command.BATCH_ENTRIES_MAX);
+                Bounds.between("batchEntriesMax", batchEntriesMax, 1, Command.BATCH_ENTRIES_MAX);
         return this;
     }
 
@@ -88,7 +88,8 @@ public final class TopicWriterOptions {
      */
     public TopicWriterOptions setBatchBytesMax(int batchBytesMax) {
         this.batchBytesMax =
-                inRange("batchBytesMax", batchBytesMax, 1, FrameParser.FRAME_BYTES_MAX_CEILING);
+                Bounds.between(
+                        "batchBytesMax", batchBytesMax, 1, FrameParser.FRAME_BYTES_MAX_CEILING);
         return this;
     }
 
@@ -105,15 +106,7 @@ public final class TopicWriterOptions {
      * 1.
      */
     public TopicWriterOptions setQueueBytesMax(int queueBytesMax) {
-        this.queueBytesMax = inRange("queueBytesMax", queueBytesMax, 1, Integer.MAX_VALUE);
+        this.queueBytesMax = Bounds.between("queueBytesMax", queueBytesMax, 1, Integer.MAX_VALUE);
         return this;
-    }
-
-    private static int inRange(String name, int value, int min, int max) {
-        if (value < min || max < value) {
-            throw new IllegalArgumentException(
-                    name + " must be between " + min + " and " + max + ", got " + value);
-        }
-        return value;
     }
 }

@@ -244,11 +244,6 @@ public final class WalrusClientException extends RuntimeException {
         return failure instanceof WalrusClientException known && known.mayHaveHappened();
     }
 
-    /** Whether another try makes sense, for a request that a repeat does no harm. */
-    static boolean mayRepeat(Throwable failure) {
-        return mayRetry(failure) || mayHaveHappened(failure);
-    }
-
     /** Returns true if sending the same request again may succeed and cannot create a duplicate. */
     public boolean mayRetry() {
         return mayRetry;

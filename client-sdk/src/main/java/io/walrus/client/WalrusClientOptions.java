@@ -143,7 +143,7 @@ public final class WalrusClientOptions {
 
     /** Sets the timeout for connecting to one address, in milliseconds. It must be at least 1. */
     public WalrusClientOptions setConnectTimeoutMillis(int connectTimeoutMillis) {
-        this.connectTimeoutMillis = atLeastOne("connectTimeoutMillis", connectTimeoutMillis);
+        this.connectTimeoutMillis = Bounds.atLeast("connectTimeoutMillis", connectTimeoutMillis, 1);
         return this;
     }
 
@@ -160,7 +160,7 @@ public final class WalrusClientOptions {
      * at least 1.
      */
     public WalrusClientOptions setRequestTimeoutMillis(int requestTimeoutMillis) {
-        this.requestTimeoutMillis = atLeastOne("requestTimeoutMillis", requestTimeoutMillis);
+        this.requestTimeoutMillis = Bounds.atLeast("requestTimeoutMillis", requestTimeoutMillis, 1);
         return this;
     }
 
@@ -177,11 +177,7 @@ public final class WalrusClientOptions {
      * It must not be negative.
      */
     public WalrusClientOptions setConnectRoundsMax(int connectRoundsMax) {
-        if (connectRoundsMax < 0) {
-            throw new IllegalArgumentException(
-                    "connectRoundsMax must be at least 0, got " + connectRoundsMax);
-        }
-        this.connectRoundsMax = connectRoundsMax;
+        this.connectRoundsMax = Bounds.atLeast("connectRoundsMax", connectRoundsMax, 0);
         return this;
     }
 
@@ -199,7 +195,7 @@ public final class WalrusClientOptions {
      */
     public WalrusClientOptions setReconnectPauseMillisMin(int reconnectPauseMillisMin) {
         this.reconnectPauseMillisMin =
-                atLeastOne("reconnectPauseMillisMin", reconnectPauseMillisMin);
+                Bounds.atLeast("reconnectPauseMillisMin", reconnectPauseMillisMin, 1);
         return this;
     }
 
@@ -217,7 +213,7 @@ public final class WalrusClientOptions {
      */
     public WalrusClientOptions setReconnectPauseMillisMax(int reconnectPauseMillisMax) {
         this.reconnectPauseMillisMax =
-                atLeastOne("reconnectPauseMillisMax", reconnectPauseMillisMax);
+                Bounds.atLeast("reconnectPauseMillisMax", reconnectPauseMillisMax, 1);
         return this;
     }
 
@@ -231,7 +227,7 @@ public final class WalrusClientOptions {
 
     /** Sets the maximum number of requests in flight. It must be at least 1. */
     public WalrusClientOptions setInFlightMax(int inFlightMax) {
-        this.inFlightMax = atLeastOne("inFlightMax", inFlightMax);
+        this.inFlightMax = Bounds.atLeast("inFlightMax", inFlightMax, 1);
         return this;
     }
 
@@ -246,7 +242,7 @@ public final class WalrusClientOptions {
 
     /** Sets the maximum number of pending requests. It must be at least 1. */
     public WalrusClientOptions setPendingMax(int pendingMax) {
-        this.pendingMax = atLeastOne("pendingMax", pendingMax);
+        this.pendingMax = Bounds.atLeast("pendingMax", pendingMax, 1);
         return this;
     }
 
@@ -261,11 +257,7 @@ public final class WalrusClientOptions {
 
     /** Sets the maximum total size of pending requests, in bytes. It must be at least 1. */
     public WalrusClientOptions setPendingBytesMax(long pendingBytesMax) {
-        if (pendingBytesMax < 1) {
-            throw new IllegalArgumentException(
-                    "pendingBytesMax must be at least 1, got " + pendingBytesMax);
-        }
-        this.pendingBytesMax = pendingBytesMax;
+        this.pendingBytesMax = Bounds.atLeast("pendingBytesMax", pendingBytesMax, 1);
         return this;
     }
 
@@ -279,14 +271,9 @@ public final class WalrusClientOptions {
      * FrameParser#FRAME_BYTES_MAX_CEILING} bytes. It should not exceed the server's own limit.
      */
     public WalrusClientOptions setFrameBytesMax(int frameBytesMax) {
-        if (frameBytesMax < 1 || frameBytesMax > FrameParser.FRAME_BYTES_MAX_CEILING) {
-            throw new IllegalArgumentException(
-                    "frameBytesMax must be between 1 and "
-                            + FrameParser.FRAME_BYTES_MAX_CEILING
-                            + ", got "
-                            + frameBytesMax);
-        }
-        this.frameBytesMax = frameBytesMax;
+        this.frameBytesMax =
+                Bounds.between(
+                        "frameBytesMax", frameBytesMax, 1, FrameParser.FRAME_BYTES_MAX_CEILING);
         return this;
     }
 
@@ -386,12 +373,5 @@ public final class WalrusClientOptions {
 
     List<SocketAddress> socketAddresses() {
         return addresses.stream().map(ServerAddress::parse).toList();
-    }
-
-    private static int atLeastOne(String name, int value) {
-        if (value < 1) {
-            throw new IllegalArgumentException(name + " must be at least 1, got " + value);
-        }
-        return value;
     }
 }

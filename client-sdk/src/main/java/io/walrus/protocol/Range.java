@@ -61,10 +61,7 @@ final class Range {
 
     /** The numbers of a whole batch behind it fit too. */
     static void sequence(long sequence) {
-        check(
-                0 <= sequence && sequence <= SEQUENCE_MAX,
-                "sequence must be between 0 and " + SEQUENCE_MAX,
-                sequence);
+        between("sequence", sequence, 0, SEQUENCE_MAX);
     }
 
     static void count(int count) {
@@ -82,38 +79,23 @@ final class Range {
     }
 
     static void partitions(int count) {
-        check(
-                1 <= count && count <= Partition.COUNT_MAX,
-                "partitions must be between 1 and " + Partition.COUNT_MAX,
-                count);
+        between("partitions", count, 1, Partition.COUNT_MAX);
     }
 
     static void bytes(int maxBytes) {
-        check(
-                1 <= maxBytes && maxBytes <= FrameParser.FRAME_BYTES_MAX_CEILING,
-                "maxBytes must be between 1 and " + FrameParser.FRAME_BYTES_MAX_CEILING,
-                maxBytes);
+        between("maxBytes", maxBytes, 1, FrameParser.FRAME_BYTES_MAX_CEILING);
     }
 
     static void timeout(int timeoutMillis) {
-        check(
-                0 <= timeoutMillis && timeoutMillis <= TIMEOUT_MILLIS_MAX,
-                "timeoutMillis must be between 0 and " + TIMEOUT_MILLIS_MAX,
-                timeoutMillis);
+        between("timeoutMillis", timeoutMillis, 0, TIMEOUT_MILLIS_MAX);
     }
 
     static void hold(int holdMillis) {
-        check(
-                1 <= holdMillis && holdMillis <= GroupCommand.HOLD_MILLIS_MAX,
-                "holdMillis must be between 1 and " + GroupCommand.HOLD_MILLIS_MAX,
-                holdMillis);
+        between("holdMillis", holdMillis, 1, GroupCommand.HOLD_MILLIS_MAX);
     }
 
     static void delay(int delayMillis) {
-        check(
-                0 <= delayMillis && delayMillis <= GroupCommand.HOLD_MILLIS_MAX,
-                "delayMillis must be between 0 and " + GroupCommand.HOLD_MILLIS_MAX,
-                delayMillis);
+        between("delayMillis", delayMillis, 0, GroupCommand.HOLD_MILLIS_MAX);
     }
 
     static void deliveries(int maxDeliveries) {
@@ -124,10 +106,7 @@ final class Range {
     }
 
     static void replicas(int least, int replicas) {
-        check(
-                least <= replicas && replicas <= REPLICAS_MAX,
-                "replicas must be between " + least + " and " + REPLICAS_MAX,
-                replicas);
+        between("replicas", replicas, least, REPLICAS_MAX);
     }
 
     static void node(int node) {
@@ -144,6 +123,13 @@ final class Range {
                     "rule must be one of " + READ_RULES + ", got " + rule);
         }
         return rule;
+    }
+
+    private static void between(String name, long value, long min, long max) {
+        if (value < min || max < value) {
+            throw new IllegalArgumentException(
+                    name + " must be between " + min + " and " + max + ", got " + value);
+        }
     }
 
     private static void check(boolean holds, String rule, long came) {

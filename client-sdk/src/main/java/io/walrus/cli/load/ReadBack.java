@@ -35,15 +35,6 @@ public final class ReadBack {
         }
     }
 
-    /**
-     * Reads from {@code from} to the end of the topic. The future completes on the caller's
-     * context.
-     */
-    public static Future<LoadFindings> run(
-            WalrusClient client, String topic, Place from, SentEntries account) {
-        return run(client, Map.of(topic, from), account);
-    }
-
     /** Reads several partitions, one after the other, each from its own place to its end. */
     public static Future<LoadFindings> run(
             WalrusClient client, Map<String, Place> starts, SentEntries account) {

@@ -45,11 +45,6 @@ public final class Cursor {
         return Math.max(next, stream.startOffset());
     }
 
-    /** It was moved before, also by an earlier process. */
-    synchronized boolean isNamed() {
-        return slot >= 0;
-    }
-
     /** Moves forward. An offset that was passed already only persists the current one. */
     synchronized void commit(long offset) {
         // A failed move may be on disk, so not even the current position is certain.

@@ -40,8 +40,4 @@ public final class InFlightLimit {
         appends.decrementAndGet();
         bytes.addAndGet(-frameBytes);
     }
-
-    int appends() {
-        return appends.get();
-    }
 }

@@ -91,62 +91,22 @@ public record AppendRequest(
 
     /** The same entries, for a sender that has to report their topic offset. */
     public AppendRequest needingOffset() {
-        return new AppendRequest(
-                payloads,
-                isAtomic,
-                isForwarded,
-                segment,
-                first,
-                topicId,
-                isRecords,
-                true,
-                isPatient,
-                transaction);
+        return copy(payloads, first, true, isPatient, transaction);
     }
 
     /** The same entries, for a sender that would rather wait than have later ones overtake them. */
     public AppendRequest patient() {
-        return new AppendRequest(
-                payloads,
-                isAtomic,
-                isForwarded,
-                segment,
-                first,
-                topicId,
-                isRecords,
-                needsOffset,
-                true,
-                transaction);
+        return copy(payloads, first, needsOffset, true, transaction);
     }
 
     /** The same entries and numbers from another origin. */
     public AppendRequest from(ProducerSequence.Origin origin) {
-        return new AppendRequest(
-                payloads,
-                isAtomic,
-                isForwarded,
-                segment,
-                first.from(origin),
-                topicId,
-                isRecords,
-                needsOffset,
-                isPatient,
-                transaction);
+        return copy(payloads, first.from(origin), needsOffset, isPatient, transaction);
     }
 
     /** The same entries in a transaction. Records must be atomic, and numbered by their epoch. */
     public AppendRequest in(InTransaction other) {
-        return new AppendRequest(
-                payloads,
-                isAtomic,
-                isForwarded,
-                segment,
-                first,
-                topicId,
-                isRecords,
-                needsOffset,
-                isPatient,
-                other);
+        return copy(payloads, first, needsOffset, isPatient, other);
     }
 
     /** A marker for a segment that this node leads. */
@@ -206,12 +166,22 @@ public record AppendRequest(
     }
 
     private AppendRequest part(int from, int to) {
+        return copy(
+                payloads.subList(from, to), first.plus(from), needsOffset, isPatient, transaction);
+    }
+
+    private AppendRequest copy(
+            List<ByteBuffer> payloads,
+            ProducerSequence first,
+            boolean needsOffset,
+            boolean isPatient,
+            @Nullable InTransaction transaction) {
         return new AppendRequest(
-                payloads.subList(from, to),
+                payloads,
                 isAtomic,
                 isForwarded,
                 segment,
-                first.plus(from),
+                first,
                 topicId,
                 isRecords,
                 needsOffset,
