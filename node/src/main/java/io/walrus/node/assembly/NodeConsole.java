@@ -94,18 +94,9 @@ public final class NodeConsole {
                 status,
                 this::committedOffsets,
                 this::kafkaGroups,
-                partition ->
-                        source.plane()
-                                .compose(
-                                        plane ->
-                                                Future.fromCompletionStage(
-                                                        plane.offsets(partition))),
+                partition -> source.plane().thenCompose(plane -> plane.offsets(partition)),
                 (partition, entries, offset) ->
-                        source.plane()
-                                .compose(
-                                        plane ->
-                                                Future.fromCompletionStage(
-                                                        plane.lag(partition, entries, offset))));
+                        source.plane().thenCompose(plane -> plane.lag(partition, entries, offset)));
     }
 
     /** For STATE and METRICS, which are there without a console too. */
@@ -206,25 +197,27 @@ public final class NodeConsole {
 
     private final class WiredSource implements ClusterQuery.Source {
         @Override
-        public Future<DataPlane> plane() {
-            return serving(wiring.dataPlane()).map(DataPlaneWiring::dataPlane);
+        public CompletionStage<DataPlane> plane() {
+            return serving(wiring.dataPlane()).thenApply(DataPlaneWiring::dataPlane);
         }
 
         @Override
-        public Future<Transactions> transactions() {
-            return serving(wiring.dataPlane()).map(DataPlaneWiring::transactions);
+        public CompletionStage<Transactions> transactions() {
+            return serving(wiring.dataPlane()).thenApply(DataPlaneWiring::transactions);
         }
 
         @Override
-        public Future<NodeLoad> loadOf(NodeMetadata node) {
-            return serving(wiring.peers()).compose(peers -> peers.metrics(node)).map(NodeLoad::in);
+        public CompletionStage<NodeLoad> loadOf(NodeMetadata node) {
+            return serving(wiring.peers())
+                    .thenCompose(peers -> peers.metrics(node))
+                    .thenApply(NodeLoad::in);
         }
 
-        private static <T> Future<T> serving(Optional<T> part) {
-            return part.map(Future::succeededFuture)
+        private static <T> CompletionStage<T> serving(Optional<T> part) {
+            return part.map(CompletableFuture::completedStage)
                     .orElseGet(
                             () ->
-                                    Future.failedFuture(
+                                    CompletableFuture.failedStage(
                                             Reason.NOT_SERVING.refusal(
                                                     "the node is starting or stopping and is not serving requests")));
         }

@@ -1,6 +1,5 @@
 package io.walrus.node.plane;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.CompactionCommand.InUse;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
@@ -9,9 +8,11 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Stages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -29,11 +30,8 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
     /** Returns the first unfinished entry of each work-queue group. */
     public CompletionStage<List<CursorPosition>> ofGroups(TopicMetadata partition) {
         return eachGroup(
-                        partition,
-                        group ->
-                                new CursorPosition(
-                                        group.report().segment(), group.report().offset()))
-                .toCompletionStage();
+                partition,
+                group -> new CursorPosition(group.report().segment(), group.report().offset()));
     }
 
     /** Returns the places that the shared cursor and the work-queue groups refer to. */
@@ -44,7 +42,6 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
                                 new InUse(
                                         group.report().segment(),
                                         group.nextSegment().orElse(Integer.MAX_VALUE)))
-                .toCompletionStage()
                 .thenCombine(
                         ofSharedCursor(StoredTopic.of(partition)),
                         (groups, shared) -> {
@@ -54,33 +51,26 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
                         });
     }
 
-    private <T> Future<List<T>> eachGroup(TopicMetadata partition, Function<GroupStatus, T> fact) {
+    private <T> CompletionStage<List<T>> eachGroup(
+            TopicMetadata partition, Function<GroupStatus, T> fact) {
         StoredTopic stored = StoredTopic.of(partition);
-        return Future.fromCompletionStage(plane.groups(stored))
-                .map(
-                        names ->
-                                names.stream()
-                                        .map(
-                                                name ->
-                                                        Future.fromCompletionStage(
-                                                                        plane.group(stored, name))
-                                                                .map(fact)))
-                .compose(asked -> Future.all(asked.toList()))
-                .map(all -> all.<T>list());
+        Function<String, CompletionStage<T>> ask =
+                name -> plane.group(stored, name).thenApply(fact);
+        return plane.groups(stored)
+                .thenCompose(names -> Stages.allFailFast(names.stream().map(ask).toList()));
     }
 
     /** Returns the committed place of each Kafka group. */
     public CompletionStage<List<CursorPosition>> ofKafkaGroups(TopicMetadata partition) {
-        Future<Map<String, Long>> commits =
+        CompletionStage<Map<String, Long>> commits =
                 metadata.view().topic(OffsetsTopic.NAME).isEmpty()
-                        ? Future.succeededFuture(Map.of())
-                        : Future.fromCompletionStage(plane.commits(StoredTopic.of(partition)));
-        return commits.map(
-                        offsets ->
-                                offsets.values().stream()
-                                        .map(offset -> placeOf(offset, partition))
-                                        .toList())
-                .toCompletionStage();
+                        ? CompletableFuture.completedStage(Map.of())
+                        : plane.commits(StoredTopic.of(partition));
+        return commits.thenApply(
+                offsets ->
+                        offsets.values().stream()
+                                .map(offset -> placeOf(offset, partition))
+                                .toList());
     }
 
     private CursorPosition placeOf(long offset, TopicMetadata partition) {

@@ -145,7 +145,8 @@ public final class RequestForwarder {
                             "this request must be answered by node " + nodeId + "; try again"));
             return;
         }
-        peers.ask(node.get(), request.toForward(), lane).onSuccess(reply -> relay(request, reply));
+        Future.fromCompletionStage(peers.ask(node.get(), request.toForward(), lane))
+                .onSuccess(reply -> relay(request, reply));
     }
 
     /**

@@ -184,12 +184,12 @@ public final class RoutedDataPlane implements DataPlane {
 
     @Override
     public CompletionStage<Boolean> create(NewTopic topic) {
-        return topics.create(topic).toCompletionStage();
+        return topics.create(topic);
     }
 
     @Override
     public CompletionStage<Void> grow(String topic, int count, List<Placement> assigned) {
-        return topics.grow(topic, count, assigned).toCompletionStage();
+        return topics.grow(topic, count, assigned);
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.walrus.node.segment;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
@@ -85,42 +84,42 @@ public final class Refusals {
     }
 
     /** Succeeds once this node's view includes every change that was made before the call. */
-    public static Future<Void> caughtUp(MetadataService metadata) {
-        return Future.fromCompletionStage(metadata.catchUp())
-                .compose(
+    public static CompletionStage<Void> caughtUp(MetadataService metadata) {
+        return metadata.catchUp()
+                .thenCompose(
                         isUpToDate ->
                                 isUpToDate
-                                        ? Future.succeededFuture()
-                                        : Future.failedFuture(noQuorum()));
+                                        ? CompletableFuture.completedStage(null)
+                                        : CompletableFuture.failedStage(noQuorum()));
     }
 
     /**
      * Succeeds if a proposal is applied, and is otherwise refused as by {@link #of(Outcome,
      * String)}.
      */
-    public static Future<Void> applied(CompletionStage<Outcome> proposal, String ifUnknown) {
-        return Future.fromCompletionStage(proposal)
-                .compose(
-                        outcome ->
-                                outcome.isApplied()
-                                        ? Future.succeededFuture()
-                                        : failed(of(outcome, ifUnknown)));
+    public static CompletionStage<Void> applied(
+            CompletionStage<Outcome> proposal, String ifUnknown) {
+        return applied(proposal, outcome -> of(outcome, ifUnknown));
     }
 
     /** Likewise, as by {@link #ofNewFeature}. */
-    public static Future<Void> appliedNewFeature(
+    public static CompletionStage<Void> appliedNewFeature(
             CompletionStage<Outcome> proposal, String ifUnknown) {
-        return Future.fromCompletionStage(proposal)
-                .compose(
-                        outcome ->
-                                outcome.isApplied()
-                                        ? Future.succeededFuture()
-                                        : failed(ofNewFeature(outcome, ifUnknown)));
+        return applied(proposal, outcome -> ofNewFeature(outcome, ifUnknown));
     }
 
-    /** Returns a future that has failed with an error. */
-    public static <T> Future<T> failed(Reply.Err error) {
-        return Future.failedFuture(new RefusedException(error));
+    private static CompletionStage<Void> applied(
+            CompletionStage<Outcome> proposal, Function<Outcome, Reply.Err> refusal) {
+        return proposal.thenCompose(
+                outcome ->
+                        outcome.isApplied()
+                                ? CompletableFuture.completedStage(null)
+                                : failed(refusal.apply(outcome)));
+    }
+
+    /** Returns a stage that has failed with an error. */
+    public static <T> CompletionStage<T> failed(Reply.Err error) {
+        return CompletableFuture.failedStage(new RefusedException(error));
     }
 
     /**

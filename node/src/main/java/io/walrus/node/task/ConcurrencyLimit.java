@@ -1,7 +1,7 @@
 package io.walrus.node.task;
 
-import io.vertx.core.CompositeFuture;
-import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +28,28 @@ public final class ConcurrencyLimit {
 
     /** Completes as the job does. The job counts until its direct dependents have run. */
     public <T> CompletionStage<T> run(Supplier<CompletionStage<T>> job) {
+        CompletionStage<T> result = enqueue(job);
+        starting.request();
+        return result;
+    }
+
+    /** Runs a job for each item. Fails at the first failure, and then starts no further jobs. */
+    public <T, R> CompletionStage<List<R>> each(
+            Collection<T> items, Function<T, CompletionStage<R>> job) {
+        var hasFailed = new AtomicBoolean();
+        Function<T, CompletionStage<R>> unlessFailed =
+                item -> hasFailed.get() ? CompletableFuture.completedStage(null) : job.apply(item);
+        var results = new ArrayList<CompletionStage<R>>(items.size());
+        for (T item : items) {
+            CompletionStage<R> result = enqueue(() -> unlessFailed.apply(item));
+            Stages.onComplete(result, value -> {}, failure -> hasFailed.set(true));
+            results.add(result);
+        }
+        starting.request();
+        return Stages.allFailFast(results);
+    }
+
+    private <T> CompletionStage<T> enqueue(Supplier<CompletionStage<T>> job) {
         var turn = new CompletableFuture<Void>();
         var result = new CompletableFuture<T>();
         var unused =
@@ -43,28 +65,7 @@ public final class ConcurrencyLimit {
                                     starting.request();
                                 });
         waiting.add(() -> turn.complete(null));
-        starting.request();
         return result;
-    }
-
-    /** Runs a job for each item. Fails at the first failure, and then starts no further jobs. */
-    public <T, R> Future<List<R>> each(List<T> items, Function<T, Future<R>> job) {
-        var hasFailed = new AtomicBoolean();
-        Function<T, CompletionStage<R>> unlessFailed =
-                item ->
-                        hasFailed.get()
-                                ? CompletableFuture.completedStage(null)
-                                : job.apply(item)
-                                        .onFailure(failure -> hasFailed.set(true))
-                                        .toCompletionStage();
-        return Future.all(
-                        items.stream()
-                                .map(
-                                        item ->
-                                                Future.fromCompletionStage(
-                                                        run(() -> unlessFailed.apply(item))))
-                                .toList())
-                .map(CompositeFuture::list);
     }
 
     private CompletionStage<?> startWaiting() {

@@ -1,7 +1,5 @@
 package io.walrus.node.task;
 
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,14 +29,13 @@ public interface Scheduler {
         return () -> pending.set(Optional.empty());
     }
 
-    /**
-     * Returns the outcome of a future, or the failure that {@code late} creates at the time-out.
-     */
-    default <T> Future<T> within(long millisMax, Future<T> outcome, Supplier<Throwable> late) {
-        Promise<T> first = Promise.promise();
-        Runnable cancel = scheduleTimeout(millisMax, () -> first.tryFail(late.get()));
-        outcome.andThen(ended -> cancel.run()).onComplete(first::tryComplete, first::tryFail);
-        return first.future();
+    /** Returns the outcome of a stage, or the failure that {@code late} creates at the time-out. */
+    default <T> CompletionStage<T> within(
+            long millisMax, CompletionStage<T> outcome, Supplier<Throwable> late) {
+        var first = new CompletableFuture<T>();
+        Runnable cancel = scheduleTimeout(millisMax, () -> first.completeExceptionally(late.get()));
+        Stages.relay(outcome.whenComplete((value, failure) -> cancel.run()), first);
+        return first;
     }
 
     /** Completes after a delay, or at once if that is 0. */

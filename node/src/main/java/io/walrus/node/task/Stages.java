@@ -4,8 +4,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Joins stages, and ends their chains. {@link ConcurrencyLimit} runs a few at a time. */
 public final class Stages {
@@ -50,20 +52,30 @@ public final class Stages {
         onComplete(stage, succeeded, OutOfMemory::check);
     }
 
+    /** Like {@link #onComplete(CompletionStage, BiConsumer)}, with a callback for each outcome. */
+    public static <T> void onComplete(
+            CompletionStage<T> stage, Consumer<? super T> succeeded, Consumer<Throwable> failed) {
+        onComplete(
+                stage,
+                (value, failure) -> {
+                    if (failure == null) {
+                        succeeded.accept(value);
+                    } else {
+                        failed.accept(failure);
+                    }
+                });
+    }
+
     /**
      * Ends a chain. Unlike {@code whenComplete}, this unwraps the failure, and reports an exception
      * that a callback throws.
      */
     public static <T> void onComplete(
-            CompletionStage<T> stage, Consumer<? super T> succeeded, Consumer<Throwable> failed) {
+            CompletionStage<T> stage, BiConsumer<? super T, @Nullable Throwable> ended) {
         stage.handle(
                 (value, failure) -> {
                     try {
-                        if (failure == null) {
-                            succeeded.accept(value);
-                        } else {
-                            failed.accept(Failures.causeOf(failure));
-                        }
+                        ended.accept(value, failure == null ? null : Failures.causeOf(failure));
                     } catch (RuntimeException | Error thrown) {
                         OutOfMemory.check(thrown);
                         LOG.log(

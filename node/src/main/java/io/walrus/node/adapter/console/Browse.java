@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.console;
 
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -10,6 +9,7 @@ import io.walrus.node.plane.RecordPage;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.StoredRecord;
@@ -56,19 +56,17 @@ final class Browse {
         }
         var partition = new StoredTopic(Partition.of(topic).storedName(), 0);
         var from = new CursorPosition((int) segment.getAsLong(), offset.getAsLong());
-        source.plane()
-                .compose(
-                        plane ->
-                                Future.fromCompletionStage(
-                                        plane.read(partition, from, READ_BYTES_MAX, () -> true)))
-                .onComplete(
-                        read -> {
-                            // The token may have lost its right during the read.
-                            if (!refuses(topic, viewer, answer)) {
-                                answer.json(200, page(topic, read).encode());
-                            }
-                        },
-                        failure -> refuse(Refusals.from(failure), answer));
+        Stages.onComplete(
+                source.plane()
+                        .thenCompose(
+                                plane -> plane.read(partition, from, READ_BYTES_MAX, () -> true)),
+                read -> {
+                    // The token may have lost its right during the read.
+                    if (!refuses(topic, viewer, answer)) {
+                        answer.json(200, page(topic, read).encode());
+                    }
+                },
+                failure -> refuse(Refusals.from(failure), answer));
     }
 
     private static boolean refuses(String topic, Viewer viewer, HttpAnswer answer) {

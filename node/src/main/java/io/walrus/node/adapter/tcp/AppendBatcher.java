@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.tcp;
 
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
 import io.walrus.node.adapter.verb.ClientRequests;
@@ -12,6 +11,7 @@ import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -336,9 +336,10 @@ final class AppendBatcher {
         if (isPeer || TopicName.hasPartition(topic)) {
             partitions.accept(1);
         } else {
-            Future.fromCompletionStage(plane.partitionCount(topic))
-                    .onComplete(
-                            partitions::accept, failure -> refused.accept(Refusals.of(failure)));
+            Stages.onComplete(
+                    plane.partitionCount(topic),
+                    partitions::accept,
+                    failure -> refused.accept(Refusals.of(failure)));
         }
     }
 

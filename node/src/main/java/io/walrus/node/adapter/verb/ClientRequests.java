@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.verb;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -76,7 +77,7 @@ public final class ClientRequests {
         } else if (sent instanceof PinnedCommand pinned
                 && metadata.view().mayAppearLater(pinned.topicId())) {
             // The client knows a later topic of that name, which may have other partitions.
-            Refusals.caughtUp(metadata)
+            Future.fromCompletionStage(Refusals.caughtUp(metadata))
                     .onComplete(
                             current -> askTopic(sent, isConnected, answer),
                             failure -> answer.accept(Refusals.of(failure)));
@@ -163,9 +164,10 @@ public final class ClientRequests {
         } else if (name.length() <= TopicName.LENGTH_MAX) {
             accepted.run();
         } else {
-            Refusals.appliedNewFeature(
-                            Upgrades.require(metadata, FeatureLevel.RECORDS),
-                            "it is safe to repeat the request")
+            Future.fromCompletionStage(
+                            Refusals.appliedNewFeature(
+                                    Upgrades.require(metadata, FeatureLevel.RECORDS),
+                                    "it is safe to repeat the request"))
                     .onComplete(
                             raised -> accepted.run(),
                             failure -> answer.accept(Refusals.of(failure)));

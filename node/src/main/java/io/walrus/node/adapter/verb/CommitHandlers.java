@@ -168,7 +168,7 @@ final class CommitHandlers {
             askAll(topic, request, codec);
         } else {
             // Another node may just have created the topic and acknowledged a commit.
-            Refusals.caughtUp(metadata)
+            Future.fromCompletionStage(Refusals.caughtUp(metadata))
                     .onComplete(
                             caughtUp -> {
                                 if (hasOffsetsTopic()) {

@@ -180,7 +180,7 @@ public final class EntryProbe {
         }
         var once = new Command.Wait(name, segment, offset, 0);
         return peers.askBriefly(node.get(), new PinnedCommand(check.partition().id(), 0, once))
-                .map(
+                .thenApply(
                         reply -> {
                             if (reply instanceof Reply.Empty && !check.isLast()) {
                                 watches.watch(nodeId, name, segment, offset);
@@ -188,8 +188,7 @@ public final class EntryProbe {
                             return reply instanceof Reply.Err err && err.code() != ErrorCode.GONE
                                     ? unknown(err.message())
                                     : reply;
-                        })
-                .toCompletionStage();
+                        });
     }
 
     private static CompletionStage<Reply> done(Reply reply) {

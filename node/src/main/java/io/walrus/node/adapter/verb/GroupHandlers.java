@@ -150,20 +150,24 @@ final class GroupHandlers {
             CursorPosition place,
             GroupCommand.Move move,
             RoutedRequest request) {
-        Refusals.caughtUp(metadata)
+        Future.fromCompletionStage(Refusals.caughtUp(metadata))
                 .map(current -> StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic))
                 .compose(known -> Future.fromCompletionStage(bounds.strictRefusal(known, place)))
                 .compose(
                         refusal ->
-                                refusal.isPresent() ? Refusals.failed(refusal.get()) : allowMoves())
+                                refusal.isPresent()
+                                        ? Future.fromCompletionStage(Refusals.failed(refusal.get()))
+                                        : allowMoves())
                 .onComplete(
                         allowed -> ask(topic, move, request),
                         failure -> forwarder.refuse(request, failure));
     }
 
     private Future<Void> allowMoves() {
-        return Refusals.appliedNewFeature(
-                Upgrades.require(metadata, FeatureLevel.OPERATIONS), "the group was not moved");
+        return Future.fromCompletionStage(
+                Refusals.appliedNewFeature(
+                        Upgrades.require(metadata, FeatureLevel.OPERATIONS),
+                        "the group was not moved"));
     }
 
     /** Creates the group's own topic first. */
@@ -189,7 +193,7 @@ final class GroupHandlers {
     }
 
     private void create(TopicMetadata topic, GroupCommand command, RoutedRequest request) {
-        changes.register(nameOf(topic, command))
+        Future.fromCompletionStage(changes.register(nameOf(topic, command)))
                 .onComplete(
                         created -> answerCreated(topic, command, request),
                         failure -> forwarder.refuse(request, failure));
@@ -203,7 +207,7 @@ final class GroupHandlers {
                 && InheritedGroups.inFirstPartition(metadata.view(), topic, command.group())
                         .isEmpty()) {
             // The group was deleted in all partitions while this one was inheriting it.
-            changes.delete(own.get())
+            Future.fromCompletionStage(changes.delete(own.get()))
                     .onComplete(deleted -> request.answer().accept(noGroup(command)));
         } else {
             toCoordinator(own.get(), topic, command, request);
@@ -227,7 +231,11 @@ final class GroupHandlers {
                 topic,
                 delete,
                 request,
-                own -> forwarder.complete(request, ReplyCodecs.DONE, changes.delete(own)),
+                own ->
+                        forwarder.complete(
+                                request,
+                                ReplyCodecs.DONE,
+                                Future.fromCompletionStage(changes.delete(own))),
                 () -> request.answer().accept(noGroup(delete)));
     }
 
@@ -235,7 +243,8 @@ final class GroupHandlers {
         forwarder.complete(
                 request,
                 ReplyCodecs.NAMES,
-                Refusals.caughtUp(metadata).map(current -> namesOf(topic)));
+                Future.fromCompletionStage(Refusals.caughtUp(metadata))
+                        .map(current -> namesOf(topic)));
     }
 
     private List<String> namesOf(TopicMetadata topic) {

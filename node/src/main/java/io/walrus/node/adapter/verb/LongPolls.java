@@ -169,8 +169,8 @@ public final class LongPolls {
             answer.accept(Reply.ok());
             return;
         }
-        var work = Future.fromCompletionStage(groups.awaitWork(wait.topic(), wait.timeoutMillis()));
-        clock.within(wait.timeoutMillis(), work, TimeoutException::new)
+        var work = groups.awaitWork(wait.topic(), wait.timeoutMillis());
+        Future.fromCompletionStage(clock.within(wait.timeoutMillis(), work, TimeoutException::new))
                 .onComplete(ended -> answer.accept(Reply.ok()));
     }
 

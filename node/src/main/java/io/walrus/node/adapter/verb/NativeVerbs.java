@@ -72,12 +72,16 @@ public final class NativeVerbs {
             case REGISTER -> confirm(register(((Command.Register) command).topic()), answer);
             case FACTOR ->
                     confirm(
-                            changes.setDefaultReplicas(((Command.Factor) command).replicas()),
+                            Future.fromCompletionStage(
+                                    changes.setDefaultReplicas(
+                                            ((Command.Factor) command).replicas())),
                             answer);
             case KEEPALL ->
                     confirm(
-                            changes.setDefaultRetention(
-                                    RetentionHandlers.rule(((Command.KeepAll) command).rule())),
+                            Future.fromCompletionStage(
+                                    changes.setDefaultRetention(
+                                            RetentionHandlers.rule(
+                                                    ((Command.KeepAll) command).rule()))),
                             answer);
             case CATALOG, RESTORE, LOAD, LOADX ->
                     Future.succeededFuture((BackupCommand) command)
@@ -88,19 +92,23 @@ public final class NativeVerbs {
                     Answer.of(answer)
                             .completeWith(
                                     ReplyCodecs.VERBATIM,
-                                    handlers.transactions()
-                                            .init((TransactionCommand.Init) command));
+                                    Future.fromCompletionStage(
+                                            handlers.transactions()
+                                                    .init((TransactionCommand.Init) command)));
             case TXEND ->
                     Answer.of(answer)
                             .completeWith(
                                     ReplyCodecs.VERBATIM,
-                                    handlers.transactions().end((TransactionCommand.End) command));
+                                    Future.fromCompletionStage(
+                                            handlers.transactions()
+                                                    .end((TransactionCommand.End) command)));
             case TXABORT ->
                     Answer.of(answer)
                             .completeWith(
                                     ReplyCodecs.VERBATIM,
-                                    handlers.transactions()
-                                            .abort((TransactionCommand.Abort) command));
+                                    Future.fromCompletionStage(
+                                            handlers.transactions()
+                                                    .abort((TransactionCommand.Abort) command)));
             case WATCH -> answer.accept(handlers.watches().receive((WatchCommand) command));
             case ASIDE, ASIDEGET, ASIDEDEL ->
                     Answer.of(answer)

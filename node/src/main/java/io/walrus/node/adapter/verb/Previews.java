@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.verb;
 
-import io.vertx.core.Future;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
@@ -39,6 +38,7 @@ import io.walrus.protocol.Retention;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -77,27 +77,27 @@ public final class Previews {
         this.scheduler = scheduler;
     }
 
-    Future<Consequences> answer(TopicMetadata topic, PreviewCommand preview) {
+    CompletionStage<Consequences> answer(TopicMetadata topic, PreviewCommand preview) {
         if (topic.isInternal()) {
             return Refusals.failed(new Reply.Err(ErrorCode.BAD_TOPIC, topic.kind().whyReserved()));
         }
         return Refusals.caughtUp(metadata)
-                .compose(current -> of(StoredTopic.of(topic), preview.changes()));
+                .thenCompose(current -> of(StoredTopic.of(topic), preview.changes()));
     }
 
-    private Future<Consequences> of(StoredTopic stored, List<Command> changes) {
+    private CompletionStage<Consequences> of(StoredTopic stored, List<Command> changes) {
         ClusterMetadata view = metadata.view();
         TopicMetadata topic = stored.knownIn(view).orElse(null);
         if (topic == null) {
             return Refusals.failed(Reply.Err.unknownTopic(stored.name()));
         }
         if (changes.get(0) instanceof RecordCommand.Trim trim) {
-            return Future.fromCompletionStage(plane.offsets(stored))
-                    .compose(range -> ofTrim(view, topic, range, trim.topicOffset()));
+            return plane.offsets(stored)
+                    .thenCompose(range -> ofTrim(view, topic, range, trim.topicOffset()));
         }
         if (changes.get(0) instanceof GroupCommand.Set set) {
-            return Future.fromCompletionStage(plane.group(stored, set.group()))
-                    .map(status -> ofGroup(view, topic, status.report(), set));
+            return plane.group(stored, set.group())
+                    .thenApply(status -> ofGroup(view, topic, status.report(), set));
         }
         try {
             return ofSettings(view, topic, changes);
@@ -107,7 +107,7 @@ public final class Previews {
         }
     }
 
-    private Future<Consequences> ofTrim(
+    private CompletionStage<Consequences> ofTrim(
             ClusterMetadata view, TopicMetadata partition, OffsetRange range, long offset) {
         if (offset > range.end()) {
             throw new RefusedException(
@@ -119,13 +119,9 @@ public final class Previews {
         ReadableEntries entries = TopicOffsets.readable(partition, unsealed -> 0);
         long kept = entries.withOffsets(start, range.end()).count();
         List<EndedGuarantee> ended = EndedGuarantee.ofTrim(view, partition, offset);
-        return Future.fromCompletionStage(
-                        plane.lag(
-                                partition,
-                                entries.withOffsets(range.start(), start),
-                                range.start()))
-                .map(removed -> new Counts(0, removed, 0, kept, 0, 0, true))
-                .map(counts -> result(view, partition, start > range.start(), ended, counts));
+        return plane.lag(partition, entries.withOffsets(range.start(), start), range.start())
+                .thenApply(removed -> new Counts(0, removed, 0, kept, 0, 0, true))
+                .thenApply(counts -> result(view, partition, start > range.start(), ended, counts));
     }
 
     private static Consequences ofGroup(
@@ -154,7 +150,7 @@ public final class Previews {
                         true));
     }
 
-    private Future<Consequences> ofSettings(
+    private CompletionStage<Consequences> ofSettings(
             ClusterMetadata before, TopicMetadata topic, List<Command> changes) {
         ClusterMetadata after = resultOf(before, topic.name(), changes);
         TopicMetadata changed = after.topic(topic.name()).orElseThrow();
@@ -179,10 +175,10 @@ public final class Previews {
         boolean compacts =
                 TopicSettings.isCompactionEnabled(changed.settings())
                         && (setsRule || !changed.settings().equals(topic.settings()));
-        Future<Counts> counted;
+        CompletionStage<Counts> counted;
         if (removesRead && !RetentionPlan.removesWhatIsRead(topic, rule)) {
             // The leaders plan with the current settings, under which this rule removes nothing.
-            counted = Future.succeededFuture(Counts.UNKNOWN);
+            counted = CompletableFuture.completedStage(Counts.UNKNOWN);
         } else if (removes || compacts || !ended.isEmpty()) {
             counted =
                     countAll(
@@ -194,9 +190,9 @@ public final class Previews {
                                             removes ? rule : RetentionRule.EVERYTHING,
                                             compacts));
         } else {
-            counted = Future.succeededFuture(Counts.NONE);
+            counted = CompletableFuture.completedStage(Counts.NONE);
         }
-        return counted.map(counts -> result(after, changed, differs, ended, counts));
+        return counted.thenApply(counts -> result(after, changed, differs, ended, counts));
     }
 
     private static ClusterMetadata resultOf(
@@ -230,34 +226,35 @@ public final class Previews {
         return List.of();
     }
 
-    private Future<Counts> countAll(
-            List<TopicMetadata> partitions, Function<TopicMetadata, Future<Counts>> count) {
+    private CompletionStage<Counts> countAll(
+            List<TopicMetadata> partitions,
+            Function<TopicMetadata, CompletionStage<Counts>> count) {
         long deadlineNanos = scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(COUNT_MILLIS_MAX);
         return new ConcurrencyLimit(WholeTopics.IN_FLIGHT_MAX)
                 .each(partitions, partition -> until(deadlineNanos, () -> count.apply(partition)))
-                .map(all -> all.stream().reduce(Counts.NONE, Counts::plus));
+                .thenApply(all -> all.stream().reduce(Counts.NONE, Counts::plus));
     }
 
-    private Future<Counts> until(long deadlineNanos, Supplier<Future<Counts>> count) {
+    private CompletionStage<Counts> until(
+            long deadlineNanos, Supplier<CompletionStage<Counts>> count) {
         long leftMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - scheduler.nanoTime());
         return leftMillis <= 0
-                ? Future.succeededFuture(Counts.UNKNOWN)
+                ? CompletableFuture.completedStage(Counts.UNKNOWN)
                 : scheduler
                         .within(leftMillis, count.get(), TimeoutException::new)
-                        .otherwise(Counts.UNKNOWN);
+                        .exceptionally(failure -> Counts.UNKNOWN);
     }
 
     /** The leader plans for retention, and leaders of earlier releases answer EXCESS too. */
-    private Future<Counts> count(
+    private CompletionStage<Counts> count(
             ClusterMetadata after, TopicMetadata partition, RetentionRule rule, boolean compacts) {
-        Future<Long> examined =
+        CompletionStage<Long> examined =
                 compacts
-                        ? Future.fromCompletionStage(compactable.apply(after, partition))
-                        : Future.succeededFuture(0L);
+                        ? compactable.apply(after, partition)
+                        : CompletableFuture.completedStage(0L);
         var question = new Command.Excess(partition.name(), Optional.of(retention(rule)));
-        return Future.fromCompletionStage(
-                        router.call(StoredTopic.of(partition), question, ReplyCodecs.EXCESS))
-                .compose(excess -> examined.map(entries -> Counts.of(excess, entries)));
+        return router.call(StoredTopic.of(partition), question, ReplyCodecs.EXCESS)
+                .thenCompose(excess -> examined.thenApply(entries -> Counts.of(excess, entries)));
     }
 
     private static Consequences result(

@@ -197,7 +197,10 @@ public final class RequestHandlers {
         on(RecordCommand.Trim.class, keeping::trim);
         on(Command.Keep.class, keeping::keep);
         on(Command.Excess.class, keeping::excess);
-        onAnyNode(PreviewCommand.class, Consequences.CODEC, previews::answer);
+        onAnyNode(
+                PreviewCommand.class,
+                Consequences.CODEC,
+                (topic, it) -> Future.fromCompletionStage(previews.answer(topic, it)));
         on(Command.Sizes.class, (topic, it, request) -> sizes.answer(topic, plain(request)));
         on(
                 UsageCommand.class,
@@ -276,7 +279,8 @@ public final class RequestHandlers {
                         forwarder.complete(
                                 request,
                                 ReplyCodecs.DONE,
-                                transactions.commitCursor(named, topic, it)));
+                                Future.fromCompletionStage(
+                                        transactions.commitCursor(named, topic, it))));
         on(
                 TransactionCommand.Unfinished.class,
                 (topic, it, request) ->
@@ -285,13 +289,19 @@ public final class RequestHandlers {
         onLeader(
                 TransactionCommand.Status.class,
                 Transactions.STATUS,
-                (topic, it) -> transactions.status(topic));
+                (topic, it) -> Future.fromCompletionStage(transactions.status(topic)));
         onLeader(
                 TransactionCommand.Check.class,
                 Transactions.STATUS,
-                (topic, it) -> transactions.check(topic));
-        onLeader(TransactionCommand.Call.class, ReplyCodecs.VERBATIM, transactions::call);
-        onLeader(TransactionCommand.Mark.class, ReplyCodecs.DONE, transactions::mark);
+                (topic, it) -> Future.fromCompletionStage(transactions.check(topic)));
+        onLeader(
+                TransactionCommand.Call.class,
+                ReplyCodecs.VERBATIM,
+                (topic, it) -> Future.fromCompletionStage(transactions.call(topic, it)));
+        onLeader(
+                TransactionCommand.Mark.class,
+                ReplyCodecs.DONE,
+                (topic, it) -> Future.fromCompletionStage(transactions.mark(topic, it)));
     }
 
     private <C extends Command.OnTopic, T> void onLeader(
@@ -383,7 +393,10 @@ public final class RequestHandlers {
         if (request.isAbandoned()) {
             request.answer().accept(Reply.empty());
         } else if (command instanceof Command.Register) {
-            forwarder.complete(request, ReplyCodecs.DONE, changes.register(command.topic()));
+            forwarder.complete(
+                    request,
+                    ReplyCodecs.DONE,
+                    Future.fromCompletionStage(changes.register(command.topic())));
         } else if (command instanceof RecordCommand.Partitions parts
                 && request.pin().topicId() == 0) {
             setPartitions(parts, request);
@@ -407,7 +420,8 @@ public final class RequestHandlers {
         forwarder.complete(
                 request,
                 ReplyCodecs.DONE,
-                changes.admin().setPartitions(parts.topic(), parts.count()));
+                Future.fromCompletionStage(
+                        changes.admin().setPartitions(parts.topic(), parts.count())));
     }
 
     /** An id is the version of the metadata that created its topic, so this node is behind. */

@@ -53,7 +53,8 @@ final class RetentionHandlers {
         forwarder.complete(
                 request,
                 ReplyCodecs.DONE,
-                changes.setRetention(topic, keep.rule().map(RetentionHandlers::rule)));
+                Future.fromCompletionStage(
+                        changes.setRetention(topic, keep.rule().map(RetentionHandlers::rule))));
     }
 
     static RetentionRule rule(Retention asked) {
@@ -90,11 +91,12 @@ final class RetentionHandlers {
 
     private Future<Void> trimAt(TopicMetadata topic, TrimPoint start) {
         EndedGuarantee.logRemoval(EndedGuarantee.ofTrim(metadata.view(), topic, start.offset()));
-        return Refusals.appliedNewFeature(
-                        Upgrades.propose(
-                                metadata,
-                                new PartitionCommand.Trim(topic.name(), topic.id(), start)),
-                        "it is safe to repeat the request")
+        return Future.fromCompletionStage(
+                        Refusals.appliedNewFeature(
+                                Upgrades.propose(
+                                        metadata,
+                                        new PartitionCommand.Trim(topic.name(), topic.id(), start)),
+                                "it is safe to repeat the request"))
                 .map(
                         trimmed -> {
                             monitor.freeTrimmed(StoredTopic.of(topic));

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.verb;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.TopicMetadata;
@@ -66,15 +67,23 @@ final class TopicHandlers {
     /** Takes effect when the owner of the shared cursor sees the change. */
     void setReads(TopicMetadata topic, Command.Reads reads, RoutedRequest request) {
         forwarder.complete(
-                request, ReplyCodecs.DONE, changes.setReads(topic, ReadRule.of(reads.rule())));
+                request,
+                ReplyCodecs.DONE,
+                Future.fromCompletionStage(changes.setReads(topic, ReadRule.of(reads.rule()))));
     }
 
     void configure(TopicMetadata topic, ConfigCommand config, RoutedRequest request) {
-        forwarder.complete(request, ReplyCodecs.DONE, changes.configure(topic, config.settings()));
+        forwarder.complete(
+                request,
+                ReplyCodecs.DONE,
+                Future.fromCompletionStage(changes.configure(topic, config.settings())));
     }
 
     void setReplicas(TopicMetadata topic, Command.Replicas set, RoutedRequest request) {
-        forwarder.complete(request, ReplyCodecs.DONE, changes.setReplicas(topic, set.replicas()));
+        forwarder.complete(
+                request,
+                ReplyCodecs.DONE,
+                Future.fromCompletionStage(changes.setReplicas(topic, set.replicas())));
     }
 
     /**
@@ -87,7 +96,7 @@ final class TopicHandlers {
 
     private void deleteHere(TopicMetadata topic, RoutedRequest request) {
         List<TopicMetadata> partitions = metadata.view().partitionsOf(topic.name());
-        changes.delete(topic)
+        Future.fromCompletionStage(changes.delete(topic))
                 .onComplete(
                         deleted -> {
                             if (partitions.size() > 1) {

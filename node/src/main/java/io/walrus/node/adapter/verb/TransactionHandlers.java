@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.verb;
 
-import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
@@ -15,6 +14,7 @@ import io.walrus.node.plane.DataPlane;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -53,86 +54,77 @@ public final class TransactionHandlers {
         this.scheduler = scheduler;
     }
 
-    Future<Reply> init(TransactionCommand.Init init) {
+    CompletionStage<Reply> init(TransactionCommand.Init init) {
         return transactions
                 .init(init.id(), init.timeoutMillis(), null)
-                .map(first -> replyOf(first, false));
+                .thenApply(first -> replyOf(first, false));
     }
 
-    Future<Reply> end(TransactionCommand.End end) {
+    CompletionStage<Reply> end(TransactionCommand.End end) {
         return transactions
                 .end(end.producer(), end.commits())
-                .compose(
-                        next ->
-                                scheduler
-                                        .within(
-                                                MARKERS_MILLIS_MAX,
-                                                transactions.awaitMarkers(end.id()),
-                                                TimeoutException::new)
-                                        .transform(
-                                                markers ->
-                                                        Future.succeededFuture(
-                                                                replyOf(next, markers.failed()))));
+                .thenCompose(next -> replyAfterMarkers(end.id(), next));
+    }
+
+    private CompletionStage<Reply> replyAfterMarkers(String id, TransactionalProducer next) {
+        return scheduler
+                .within(MARKERS_MILLIS_MAX, transactions.awaitMarkers(id), TimeoutException::new)
+                .handle((stored, failure) -> replyOf(next, failure != null));
     }
 
     /** Everything that could refuse the move is checked now, since the commit cannot fail. */
-    Future<Void> commitCursor(
+    CompletionStage<Void> commitCursor(
             NamedCursors cursors, TopicMetadata topic, TransactionCommand.CommitCursor commit) {
         StoredTopic partition = StoredTopic.of(topic);
         var place = new CursorPosition(commit.segment(), commit.offset());
-        return Future.fromCompletionStage(
-                        plane.offsetOf(
-                                partition,
-                                place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place))
-                .compose(
-                        offset ->
-                                cursors.prepareCommit(topic, commit.name(), place)
-                                        .map(
-                                                new Participant(
-                                                        partition,
-                                                        new Participant.Cursor(
-                                                                commit.name(), offset))))
-                .compose(cursor -> transactions.join(commit.producer(), List.of(cursor)));
+        CursorPosition kept = place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place;
+        Function<Long, CompletionStage<Long>> prepare =
+                offset ->
+                        cursors.prepareCommit(topic, commit.name(), place)
+                                .toCompletionStage()
+                                .thenApply(ready -> offset);
+        return plane.offsetOf(partition, kept)
+                .thenCompose(prepare)
+                .thenApply(offset -> new Participant.Cursor(commit.name(), offset))
+                .thenApply(cursor -> new Participant(partition, cursor))
+                .thenCompose(cursor -> transactions.join(commit.producer(), List.of(cursor)));
     }
 
-    Future<Reply> abort(TransactionCommand.Abort abort) {
+    CompletionStage<Reply> abort(TransactionCommand.Abort abort) {
         return transactions
                 .abort(abort.number())
-                .map(state -> JsonObject.of("state", state.name().toLowerCase(Locale.ROOT)))
-                .map(json -> new Reply.Json(json.encode()));
+                .thenApply(state -> JsonObject.of("state", state.name().toLowerCase(Locale.ROOT)))
+                .thenApply(json -> new Reply.Json(json.encode()));
     }
 
-    Future<PartitionStatus> status(TopicMetadata topic) {
-        return Future.fromCompletionStage(partitions.status(topic));
+    CompletionStage<PartitionStatus> status(TopicMetadata topic) {
+        return partitions.status(topic);
     }
 
     /** Returns the place of the last stable offset, whichever node leads the partition. */
     CompletionStage<CursorPosition> stableEnd(TopicMetadata topic) {
         return transactions
                 .status(topic)
-                .compose(
-                        status ->
-                                Future.fromCompletionStage(
-                                        plane.locate(StoredTopic.of(topic), status.stable())))
-                .toCompletionStage();
+                .thenCompose(status -> plane.locate(StoredTopic.of(topic), status.stable()));
     }
 
     /** The status is taken again, so that its end covers every record of the commits. */
-    Future<PartitionStatus> check(TopicMetadata topic) {
+    CompletionStage<PartitionStatus> check(TopicMetadata topic) {
         return status(topic)
-                .compose(this::committing)
-                .compose(committed -> status(topic).map(latest -> without(committed, latest)));
+                .thenCompose(this::committing)
+                .thenCompose(
+                        committed -> status(topic).thenApply(latest -> without(committed, latest)));
     }
 
     /** Asks only the coordinators that have an open transaction in the partition. */
-    private Future<Set<Long>> committing(PartitionStatus status) {
-        List<Future<List<TransactionReport>>> lists =
+    private CompletionStage<Set<Long>> committing(PartitionStatus status) {
+        List<CompletionStage<List<TransactionReport>>> lists =
                 status.open().stream()
                         .map(open -> Transactions.coordinatorOf(open.transaction()))
                         .distinct()
                         .map(coordinator -> transactions.list(coordinator, false))
                         .toList();
-        return Future.all(lists).map(all -> committingIn(all.list()));
+        return Stages.allFailFast(lists).thenApply(TransactionHandlers::committingIn);
     }
 
     private static Set<Long> committingIn(List<List<TransactionReport>> lists) {
@@ -153,16 +145,14 @@ public final class TransactionHandlers {
                         .toList());
     }
 
-    Future<Reply> call(TopicMetadata topic, TransactionCommand.Call call) {
+    CompletionStage<Reply> call(TopicMetadata topic, TransactionCommand.Call call) {
         return transactions.answer(topic, call);
     }
 
-    Future<Void> mark(TopicMetadata topic, TransactionCommand.Mark mark) {
-        return Future.fromCompletionStage(
-                        participants.end(
-                                topic,
-                                new InTransaction.Marker(mark.transaction(), mark.commits())))
-                .mapEmpty();
+    CompletionStage<Void> mark(TopicMetadata topic, TransactionCommand.Mark mark) {
+        return participants
+                .end(topic, new InTransaction.Marker(mark.transaction(), mark.commits()))
+                .thenAccept(done -> {});
     }
 
     CompletionStage<Reply> unfinished(TopicMetadata topic, TransactionCommand.Unfinished wanted) {

@@ -87,7 +87,7 @@ final class WholeTopicGroups {
 
     /** Returns the request for partition 0, after catching up with the metadata. */
     private Future<PinnedCommand> pin(Command.OnTopic sent) {
-        return Refusals.caughtUp(metadata)
+        return Future.fromCompletionStage(Refusals.caughtUp(metadata))
                 .map(
                         current -> {
                             List<TopicMetadata> partitions =
@@ -124,10 +124,17 @@ final class WholeTopicGroups {
             return Future.failedFuture(first.cause());
         }
         List<TopicMetadata> partitions = partitionsOf(pinned);
-        return new ConcurrencyLimit(WholeTopics.IN_FLIGHT_MAX)
-                .each(
-                        partitions.subList(1, partitions.size()),
-                        partition -> askOne(WholeTopics.pinned(pinned.request(), partition), codec))
+        return Future.fromCompletionStage(
+                        new ConcurrencyLimit(WholeTopics.IN_FLIGHT_MAX)
+                                .each(
+                                        partitions.subList(1, partitions.size()),
+                                        partition ->
+                                                askOne(
+                                                                WholeTopics.pinned(
+                                                                        pinned.request(),
+                                                                        partition),
+                                                                codec)
+                                                        .toCompletionStage()))
                 .compose(others -> combine(first, others));
     }
 

@@ -107,12 +107,15 @@ final class WholeTopics {
     /** Fails with the first error, if there is one, and then asks no further partitions. */
     private <T> Future<List<T>> askAll(
             Command.OnTopic command, List<TopicMetadata> partitions, ReplyCodec<T> codec) {
-        return new ConcurrencyLimit(IN_FLIGHT_MAX)
-                .each(
-                        partitions,
-                        partition ->
-                                Future.fromCompletionStage(
-                                        router.call(pinned(command, partition), codec)));
+        return Future.fromCompletionStage(
+                new ConcurrencyLimit(IN_FLIGHT_MAX)
+                        .each(
+                                partitions,
+                                partition ->
+                                        Future.fromCompletionStage(
+                                                        router.call(
+                                                                pinned(command, partition), codec))
+                                                .toCompletionStage()));
     }
 
     private CompletableFuture<Reply> ask(

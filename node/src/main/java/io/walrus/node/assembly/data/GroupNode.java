@@ -1,6 +1,5 @@
 package io.walrus.node.assembly.data;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
@@ -55,18 +54,19 @@ final class GroupNode implements Groups.Node {
     }
 
     @Override
-    public Future<Void> register(String topic) {
-        return Future.fromCompletionStage(plane.register(topic));
+    public CompletionStage<Void> register(String topic) {
+        return plane.register(topic);
     }
 
     @Override
-    public Future<GroupReport> report(StoredTopic partition, String group) {
-        return Future.fromCompletionStage(plane.group(partition, group)).map(GroupStatus::report);
+    public CompletionStage<GroupReport> report(StoredTopic partition, String group) {
+        return plane.group(partition, group).thenApply(GroupStatus::report);
     }
 
     @Override
-    public Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax) {
-        return Future.fromCompletionStage(plane.awaitEntry(partition, place, millisMax));
+    public CompletionStage<Boolean> awaitEntry(
+            StoredTopic partition, CursorPosition place, int millisMax) {
+        return plane.awaitEntry(partition, place, millisMax);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.walrus.node.storage.copy.CursorLogs;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import java.util.List;
 import java.util.Optional;
@@ -74,10 +75,7 @@ public final class CursorRepair {
             int runningMax,
             Function<StoredTopic, CompletionStage<?>> step) {
         var limit = new ConcurrencyLimit(runningMax);
-        return CompletableFuture.allOf(
-                topics.stream()
-                        .map(topic -> limit.run(() -> ifNeeded(topic, step)).toCompletableFuture())
-                        .toArray(CompletableFuture<?>[]::new));
+        return Stages.each(topics, topic -> limit.run(() -> ifNeeded(topic, step)));
     }
 
     private CompletionStage<Boolean> ifNeeded(

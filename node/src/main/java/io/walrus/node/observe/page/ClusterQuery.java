@@ -1,7 +1,6 @@
 package io.walrus.node.observe.page;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.NodeMetadata;
@@ -15,6 +14,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
 import java.util.Map;
@@ -43,12 +43,12 @@ public final class ClusterQuery {
 
     /** This node's way to the cluster. Its methods fail while the node is not serving. */
     public interface Source {
-        Future<DataPlane> plane();
+        CompletionStage<DataPlane> plane();
 
-        Future<Transactions> transactions();
+        CompletionStage<Transactions> transactions();
 
         /** Asks another member for the figures that only it knows. */
-        Future<NodeLoad> loadOf(NodeMetadata node);
+        CompletionStage<NodeLoad> loadOf(NodeMetadata node);
     }
 
     /** The topics that the sender of a request may know of. */
@@ -152,25 +152,19 @@ public final class ClusterQuery {
             TopicMetadata led, Function<DataPlane, CompletionStage<T>> call) {
         return send(
                 led.lastSegment().leaderNode(),
-                isWanted -> factory.source.plane().map(call).compose(Future::fromCompletionStage));
+                isWanted -> factory.source.plane().thenCompose(call));
     }
 
     /** Like {@link #call}, for a read, which is dropped if the query ends before it starts. */
     public CompletionStage<RecordPage> read(
             TopicMetadata partition, CursorPosition from, int bytesMax) {
+        StoredTopic topic = StoredTopic.of(partition);
         return send(
                 partition.lastSegment().leaderNode(),
                 isWanted ->
                         factory.source
                                 .plane()
-                                .compose(
-                                        plane ->
-                                                Future.fromCompletionStage(
-                                                        plane.read(
-                                                                StoredTopic.of(partition),
-                                                                from,
-                                                                bytesMax,
-                                                                isWanted))));
+                                .thenCompose(plane -> plane.read(topic, from, bytesMax, isWanted)));
     }
 
     /** Like {@link #call}, for the figures of one member. */
@@ -180,7 +174,8 @@ public final class ClusterQuery {
                 : send(node.id(), isWanted -> factory.source.loadOf(node));
     }
 
-    private <T> CompletionStage<T> send(int nodeId, Function<BooleanSupplier, Future<T>> request) {
+    private <T> CompletionStage<T> send(
+            int nodeId, Function<BooleanSupplier, CompletionStage<T>> request) {
         var result = new CompletableFuture<T>();
         long number = sent.incrementAndGet();
         pending.put(number, result);
@@ -192,9 +187,7 @@ public final class ClusterQuery {
                 .run(
                         () -> {
                             if (!result.isDone()) {
-                                request.apply(() -> !result.isDone())
-                                        .onComplete(
-                                                result::complete, result::completeExceptionally);
+                                Stages.relay(request.apply(() -> !result.isDone()), result);
                             }
                             return result;
                         });
@@ -222,10 +215,10 @@ public final class ClusterQuery {
 
     /** Likewise, about the transactions of a partition, which this node may not know of yet. */
     <T> CompletionStage<Optional<T>> fetchTransactions(
-            String led, String what, Function<Transactions, Future<T>> call) {
+            String led, String what, Function<Transactions, CompletionStage<T>> call) {
         int leader = view().topic(led).map(known -> known.lastSegment().leaderNode()).orElse(0);
         return orProblem(
-                send(leader, isWanted -> factory.source.transactions().compose(call)),
+                send(leader, isWanted -> factory.source.transactions().thenCompose(call)),
                 led,
                 led,
                 what);
@@ -315,11 +308,7 @@ public final class ClusterQuery {
     /** Starts a step for each item at once, and completes with the results in the same order. */
     public <T, R> CompletionStage<List<R>> each(
             List<T> items, Function<T, CompletionStage<R>> step) {
-        List<CompletableFuture<R>> steps =
-                items.stream().map(item -> step.apply(item).toCompletableFuture()).toList();
-        return CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))
-                .thenApplyAsync(
-                        done -> steps.stream().map(CompletableFuture::join).toList(), worker);
+        return Stages.<T, R>each(items, step).thenApplyAsync(results -> results, worker);
     }
 
     /** Like {@link #each}, and joins the lists that the steps return. */

@@ -3,7 +3,6 @@ package io.walrus.node.observe.page;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.vertx.core.Future;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
@@ -122,7 +121,8 @@ public final class TransactionPages {
     }
 
     private CompletionStage<List<TransactionReport>> ask(
-            int coordinator, Function<Transactions, Future<List<TransactionReport>>> call) {
+            int coordinator,
+            Function<Transactions, CompletionStage<List<TransactionReport>>> call) {
         return query.fetchTransactions(
                         Transactions.topicOf(coordinator), "some of the transactions", call)
                 .thenApply(reply -> reply.orElse(List.of()));

@@ -1,6 +1,5 @@
 package io.walrus.node.observe.status;
 
-import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
@@ -20,6 +19,7 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SharedRounds;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.HealthCode;
@@ -196,7 +196,7 @@ public final class HealthCheck {
                         .map(this::ask)
                         .toList();
         Stream<NodeCondition> answers = others.stream().map(CompletableFuture::join);
-        return CompletableFuture.allOf(others.toArray(CompletableFuture<?>[]::new))
+        return Stages.all(others)
                 .thenCompose(answered -> condition())
                 .thenApply(own -> Stream.concat(Stream.of(own), answers).toList());
     }
@@ -234,21 +234,22 @@ public final class HealthCheck {
                 self.liveNodes().contains(node.id()) || self.view().isDraining(node.id());
         long millis = isExpected ? ANSWER_MILLIS_MAX : NOT_LIVE_MILLIS_MAX;
         Runnable cancel = scheduler.scheduleTimeout(millis, () -> answer.complete(down(node)));
-        parts.peers()
-                .askNode(node, new Command.Health())
-                .compose(reply -> conditionIn(node, reply))
-                .onSuccess(answer::complete);
+        Stages.onSuccess(
+                parts.peers()
+                        .askNode(node, new Command.Health())
+                        .thenCompose(reply -> conditionIn(node, reply)),
+                answer::complete);
         return answer.whenComplete((condition, never) -> cancel.run());
     }
 
     /** An earlier release does not know HEALTH, so it is asked for its METRICS. */
-    private Future<NodeCondition> conditionIn(NodeMetadata node, Reply reply) {
+    private CompletionStage<NodeCondition> conditionIn(NodeMetadata node, Reply reply) {
         if (reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND) {
             return parts.peers()
                     .metrics(node)
-                    .map(all -> read(node, all, NodeCondition::fromMetrics));
+                    .thenApply(all -> read(node, all, NodeCondition::fromMetrics));
         }
-        return Future.succeededFuture(read(node, reply, NodeCondition::fromJson));
+        return CompletableFuture.completedStage(read(node, reply, NodeCondition::fromJson));
     }
 
     private NodeCondition read(

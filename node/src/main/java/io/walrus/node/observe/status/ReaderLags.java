@@ -1,6 +1,5 @@
 package io.walrus.node.observe.status;
 
-import io.vertx.core.Future;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
@@ -11,6 +10,7 @@ import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.ReadableEntries;
@@ -49,7 +49,8 @@ public final class ReaderLags {
     /** Counts the entries from a topic offset on, without the holes. */
     @FunctionalInterface
     public interface Counter {
-        Future<Long> lag(TopicMetadata partition, ReadableEntries entries, long topicOffset);
+        CompletionStage<Long> lag(
+                TopicMetadata partition, ReadableEntries entries, long topicOffset);
     }
 
     /** The shared cursor's name, which no named cursor can have. */
@@ -75,7 +76,7 @@ public final class ReaderLags {
     private final NodeStatus node;
     private final Supplier<List<CommittedOffset>> committed;
     private final Supplier<CompletionStage<List<KafkaGroup>>> groups;
-    private final Function<StoredTopic, Future<OffsetRange>> offsets;
+    private final Function<StoredTopic, CompletionStage<OffsetRange>> offsets;
     private final Counter counter;
     private final ConcurrencyLimit requests = new ConcurrencyLimit(IN_FLIGHT_MAX);
 
@@ -92,7 +93,7 @@ public final class ReaderLags {
             NodeStatus node,
             Supplier<List<CommittedOffset>> committed,
             Supplier<CompletionStage<List<KafkaGroup>>> groups,
-            Function<StoredTopic, Future<OffsetRange>> offsets,
+            Function<StoredTopic, CompletionStage<OffsetRange>> offsets,
             Counter counter) {
         this.node = node;
         this.committed = committed;
@@ -104,7 +105,7 @@ public final class ReaderLags {
     /** Returns the cursors of the first partitions. Never fails, but omits what it cannot read. */
     public CompletionStage<List<Cursor>> cursors() {
         int self = node.facts().nodeId();
-        List<CompletableFuture<List<Cursor>>> led =
+        List<TopicMetadata> led =
                 ClientTopics.partitions(node.view())
                         .filter(
                                 partition ->
@@ -113,24 +114,18 @@ public final class ReaderLags {
                                                 .filter(open -> open.leaderNode() == self)
                                                 .isPresent())
                         .limit(REPORTS_MAX)
-                        .map(
-                                partition ->
-                                        node.cursor(partition)
-                                                .thenCombine(
-                                                        namedCursors(partition),
-                                                        (stored, named) ->
-                                                                cursors(partition, stored, named))
-                                                .thenCompose(counted -> counted)
-                                                .exceptionally(unknown -> List.of())
-                                                .toCompletableFuture())
                         .toList();
-        return CompletableFuture.allOf(led.toArray(CompletableFuture[]::new))
-                .thenApply(
-                        all ->
-                                led.stream()
-                                        .flatMap(cursors -> cursors.join().stream())
-                                        .limit(REPORTS_MAX)
-                                        .toList());
+        return Stages.each(led, this::cursorsOf)
+                .thenApply(all -> all.stream().flatMap(List::stream).limit(REPORTS_MAX).toList());
+    }
+
+    private CompletionStage<List<Cursor>> cursorsOf(TopicMetadata partition) {
+        return node.cursor(partition)
+                .thenCombine(
+                        namedCursors(partition),
+                        (stored, named) -> cursors(partition, stored, named))
+                .thenCompose(counted -> counted)
+                .exceptionally(unknown -> List.of());
     }
 
     /** Falls back on the checkpoints while a coordinator does not answer. */
@@ -146,28 +141,25 @@ public final class ReaderLags {
         ReadableEntries entries =
                 TopicOffsets.readable(
                         partition, segment -> node.readableCount(partition, segment).orElse(0));
-        var cursors = new ArrayList<Future<Cursor>>();
+        var cursors = new ArrayList<CompletionStage<Cursor>>();
         CursorPosition shared =
                 stored.compareTo(partition.cursor()) > 0 ? stored : partition.cursor();
         cursors.add(cursor(partition, entries, SHARED, shared));
         named.forEach((name, at) -> cursors.add(cursor(partition, entries, name, at)));
-        return all(cursors).toCompletionStage();
+        return Stages.all(cursors);
     }
 
-    private Future<Cursor> cursor(
+    private CompletionStage<Cursor> cursor(
             TopicMetadata partition, ReadableEntries entries, String name, CursorPosition at) {
         String topic = ClientTopics.nameOf(partition);
         return lagAt(partition, entries, entries.topicOffsetOf(at.segment(), at.offset()))
-                .map(lag -> new Cursor(topic, name, at.segment(), at.offset(), lag));
+                .thenApply(lag -> new Cursor(topic, name, at.segment(), at.offset(), lag));
     }
 
-    private Future<Long> lagAt(TopicMetadata partition, ReadableEntries entries, long offset) {
+    private CompletionStage<Long> lagAt(
+            TopicMetadata partition, ReadableEntries entries, long offset) {
         return counter.lag(partition, entries, offset)
-                .otherwise(notServing -> entries.lagAt(offset));
-    }
-
-    private static <T> Future<List<T>> all(List<Future<T>> futures) {
-        return Future.all(futures).map(done -> done.<T>list());
+                .exceptionally(notServing -> entries.lagAt(offset));
     }
 
     /** Returns the first Kafka groups by name, as far as the limits allow. Never fails. */
@@ -216,12 +208,13 @@ public final class ReaderLags {
                 entries.computeIfAbsent(partition.id(), id -> entriesOf(partition));
             }
         }
-        return CompletableFuture.allOf(entries.values().toArray(CompletableFuture[]::new))
+        return Stages.all(entries.values())
+                .toCompletableFuture()
                 .thenApply(all -> true)
                 .completeOnTimeout(false, WAIT_MILLIS, TimeUnit.MILLISECONDS)
                 .thenApply(
                         isComplete -> subscriptions.stream().map(one -> lag(one, entries)).toList())
-                .thenCompose(lags -> all(lags).toCompletionStage());
+                .thenCompose(Stages::all);
     }
 
     private CompletableFuture<Optional<ReadableEntries>> entriesOf(TopicMetadata partition) {
@@ -244,8 +237,7 @@ public final class ReaderLags {
 
     private CompletionStage<Optional<ReadableEntries>> ask(TopicMetadata partition) {
         return offsets.apply(StoredTopic.of(partition))
-                .map(range -> Optional.of(readable(partition, range)))
-                .toCompletionStage();
+                .thenApply(range -> Optional.of(readable(partition, range)));
     }
 
     /** Combines a partition's metadata with the offsets that its leader reports. */
@@ -254,10 +246,10 @@ public final class ReaderLags {
                 .withOffsets(offsets.start(), offsets.end());
     }
 
-    private Future<KafkaLag> lag(
+    private CompletionStage<KafkaLag> lag(
             Subscription subscription,
             Map<Long, CompletableFuture<Optional<ReadableEntries>>> entries) {
-        var positions = new ArrayList<Future<KafkaLag.Position>>();
+        var positions = new ArrayList<CompletionStage<KafkaLag.Position>>();
         for (TopicMetadata partition : subscription.partitions()) {
             Long offset = subscription.committed().get(partition.partition());
             OptionalLong at = offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
@@ -266,10 +258,12 @@ public final class ReaderLags {
             var position = KafkaLag.Position.of(partition.partition(), at, known);
             positions.add(
                     known.isEmpty()
-                            ? Future.succeededFuture(position)
-                            : lagAt(partition, known.get(), at.orElse(0)).map(position::withLag));
+                            ? CompletableFuture.completedStage(position)
+                            : lagAt(partition, known.get(), at.orElse(0))
+                                    .thenApply(position::withLag));
         }
         Key key = subscription.key();
-        return all(positions).map(counted -> new KafkaLag(key.group(), key.topic(), counted));
+        return Stages.all(positions)
+                .thenApply(counted -> new KafkaLag(key.group(), key.topic(), counted));
     }
 }

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.append;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
@@ -366,14 +365,17 @@ public final class AppendRouter {
                                 request, "the leader is not a member of the cluster"));
                 return;
             }
-            send(node.get(), leader.segment(), request).onSuccess(whenDone::accept);
+            send(node.get(), leader.segment(), request, whenDone);
         }
 
-        private Future<ForwardedAppend> send(
-                NodeMetadata node, StoredSegment segment, AppendRequest request) {
+        private void send(
+                NodeMetadata node,
+                StoredSegment segment,
+                AppendRequest request,
+                Consumer<ForwardedAppend> whenDone) {
             ProducerSequence first = request.first();
             if (request.transaction() instanceof InTransaction.Sent sent) {
-                return peers.forward(
+                peers.forward(
                         node,
                         topic,
                         Lane.ENLISTING,
@@ -389,10 +391,10 @@ public final class AppendRouter {
                                                 sent.producer(),
                                                 sent.joins(),
                                                 (int) first.sequence(),
-                                                records)));
-            }
-            if (request.isRecords()) {
-                return peers.appendRecords(
+                                                records)),
+                        whenDone);
+            } else if (request.isRecords()) {
+                peers.appendRecords(
                         node,
                         segment.id(),
                         segment.topic().id(),
@@ -400,18 +402,21 @@ public final class AppendRouter {
                         first.isNone() ? 0 : first.sequence(),
                         first.origin().ordinal(),
                         request.payloads(),
-                        !request.isJoinedRecords());
+                        !request.isJoinedRecords(),
+                        whenDone);
+            } else if (first.isNone()) {
+                peers.append(node, segment.id(), request.payloads(), request.isAtomic(), whenDone);
+            } else {
+                peers.appendNumbered(
+                        node,
+                        segment.id(),
+                        request.topicId(),
+                        first.producer(),
+                        first.sequence(),
+                        request.payloads(),
+                        request.isAtomic(),
+                        whenDone);
             }
-            return first.isNone()
-                    ? peers.append(node, segment.id(), request.payloads(), request.isAtomic())
-                    : peers.appendNumbered(
-                            node,
-                            segment.id(),
-                            request.topicId(),
-                            first.producer(),
-                            first.sequence(),
-                            request.payloads(),
-                            request.isAtomic());
         }
     }
 }

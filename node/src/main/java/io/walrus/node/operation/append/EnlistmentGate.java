@@ -1,9 +1,9 @@
 package io.walrus.node.operation.append;
 
-import io.vertx.core.Future;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.InTransaction;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
@@ -58,15 +58,16 @@ final class EnlistmentGate {
 
     private void ask(StoredSegment segment, InTransaction.Sent sent) {
         if (isAsking.compareAndSet(false, true)) {
-            Future.fromCompletionStage(transactions.enlist(segment, sent))
-                    .andThen(ended -> isAsking.set(false))
-                    .onComplete(
-                            enlisted -> {
-                                if (enlisted.isOpen().getAsBoolean()) {
-                                    flush.run();
-                                }
-                            },
-                            failure -> denyIfFinal(sent, Refusals.of(failure)));
+            Stages.onComplete(
+                    transactions
+                            .enlist(segment, sent)
+                            .whenComplete((value, failure) -> isAsking.set(false)),
+                    enlisted -> {
+                        if (enlisted.isOpen().getAsBoolean()) {
+                            flush.run();
+                        }
+                    },
+                    failure -> denyIfFinal(sent, Refusals.of(failure)));
         }
     }
 

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.append;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TransactionChange;
@@ -26,6 +25,7 @@ import io.walrus.node.storage.producer.InTransaction.Enlisted;
 import io.walrus.node.storage.producer.InTransaction.Marker;
 import io.walrus.node.storage.producer.SegmentTransactions;
 import io.walrus.node.task.PendingSets;
+import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;
@@ -138,7 +138,7 @@ public final class PartitionTransactions implements Participants.Kind {
         var end =
                 new TransactionChange.EndTransaction(
                         topic.name(), topic.id(), marker.transaction(), marker.commits());
-        return Refusals.applied(metadata.propose(end), "try again").toCompletionStage();
+        return Refusals.applied(metadata.propose(end), "try again");
     }
 
     @Override
@@ -249,14 +249,13 @@ public final class PartitionTransactions implements Participants.Kind {
             return;
         }
         StoredSegment segment = lastOf(topic);
-        Future.fromCompletionStage(afterHandover(segment))
-                .map(current -> enlistmentsOf(segment))
-                .onComplete(
-                        ready -> participants.checkLater(),
-                        failure -> {
-                            failedHandovers.add(name);
-                            ticker.request();
-                        });
+        Stages.onComplete(
+                afterHandover(segment).thenApply(current -> enlistmentsOf(segment)),
+                ready -> participants.checkLater(),
+                failure -> {
+                    failedHandovers.add(name);
+                    ticker.request();
+                });
     }
 
     /** Runs while a handover has to be tried again. */

@@ -208,7 +208,6 @@ final class ProducerHandovers implements ProducerHandover.Node {
         }
         var request = new RecordCommand.Producers(segment.topic().name(), segment.number());
         return peers.askBriefly(node.get(), new PinnedCommand(segment.topic().id(), 0, request))
-                .toCompletionStage()
                 .thenApply(
                         reply -> {
                             if (reply instanceof Reply.OkPayload producers) {

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.append;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
@@ -13,6 +12,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
@@ -63,21 +63,21 @@ final class TransactionHandovers {
             return earlier;
         }
         int source = topic.transactions().map(known -> known.segment() + 1).orElse(0);
-        Future.fromCompletionStage(read(topic, source))
-                .map(
+        Stages.onComplete(
+                carry(topic, source, last.number() - 1)
+                        .whenComplete((value, failure) -> running.remove(last)),
+                done::complete,
+                failure -> done.completeExceptionally(notYet(topic, failure)));
+        return done;
+    }
+
+    private CompletionStage<Void> carry(TopicMetadata topic, int source, int through) {
+        return read(topic, source)
+                .thenApply(
                         unfinished ->
                                 new TransactionChange.CarryTransactions(
-                                        topic.name(),
-                                        topic.id(),
-                                        source,
-                                        last.number() - 1,
-                                        unfinished))
-                .compose(carry -> Refusals.applied(metadata.propose(carry), "try again"))
-                .andThen(ended -> running.remove(last))
-                .onComplete(
-                        done::complete,
-                        failure -> done.completeExceptionally(notYet(topic, failure)));
-        return done;
+                                        topic.name(), topic.id(), source, through, unfinished))
+                .thenCompose(carry -> Refusals.applied(metadata.propose(carry), "try again"));
     }
 
     private CompletionStage<Optional<List<Open>>> read(TopicMetadata topic, int source) {

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.backup;
 
-import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
@@ -9,6 +8,7 @@ import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
@@ -33,7 +33,7 @@ public final class BackupPauses {
     /** Holds back all commits, and returns their mark. */
     @FunctionalInterface
     public interface Commits {
-        Future<List<Long>> pause(long owner, int millis);
+        CompletionStage<List<Long>> pause(long owner, int millis);
     }
 
     private final LeaseHolder self;
@@ -62,19 +62,16 @@ public final class BackupPauses {
         BackupCommand.Pause pause = owned.pause();
         if (TopicKind.of(topic.name()) == TopicKind.TRANSACTIONS) {
             return commits.pause(owner, pause.millis())
-                    .<Reply>map(mark -> new Reply.Json(JsonObject.of("mark", mark).encode()))
-                    .toCompletionStage();
+                    .<Reply>thenApply(mark -> new Reply.Json(JsonObject.of("mark", mark).encode()));
         }
         cleaner.pause(topic, owner, pause.millis());
         var forwarded = new PinnedCommand(topic.id(), 0, allKnowOwners ? owned : pause);
-        var answers = new ArrayList<Future<Reply>>();
+        var answers = new ArrayList<CompletionStage<Reply>>();
         for (NodeMetadata node : metadata.view().nodes().values()) {
             if (!isForwarded && node.id() != self.nodeId()) {
                 answers.add(peers.askBriefly(node, forwarded));
             }
         }
-        return Future.join(answers)
-                .transform(any -> Future.<Reply>succeededFuture(new Reply.Json("{}")))
-                .toCompletionStage();
+        return Stages.all(answers).handle((all, failure) -> new Reply.Json("{}"));
     }
 }

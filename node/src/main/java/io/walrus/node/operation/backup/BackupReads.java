@@ -1,6 +1,5 @@
 package io.walrus.node.operation.backup;
 
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -145,12 +144,12 @@ public final class BackupReads {
     private CompletionStage<Map<String, CursorPosition>> namedCursors(StoredTopic stored) {
         TopicMetadata topic = require(stored, metadata.view());
         return named.positions(topic)
-                .recover(
+                .toCompletionStage()
+                .exceptionallyCompose(
                         failure ->
                                 Refusals.of(failure).code() == ErrorCode.GONE
-                                        ? Future.succeededFuture(topic.namedCursors())
-                                        : Future.failedFuture(failure))
-                .toCompletionStage();
+                                        ? CompletableFuture.completedStage(topic.namedCursors())
+                                        : CompletableFuture.failedStage(failure));
     }
 
     /** Reads the cursors before the end, so that none of them is beyond it. */

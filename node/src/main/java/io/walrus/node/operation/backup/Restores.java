@@ -1,6 +1,5 @@
 package io.walrus.node.operation.backup;
 
-import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
@@ -24,6 +23,7 @@ import io.walrus.node.segment.replica.RestoredSegments;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -334,40 +334,40 @@ public final class Restores {
             Command request,
             Supplier<CompletionStage<T>> here,
             Function<Reply, T> decoder) {
-        var results = new ArrayList<Future<T>>();
+        var results = new ArrayList<CompletionStage<T>>();
         for (int node : nodes) {
-            Future<T> result =
-                    node == self.nodeId()
-                            ? Future.fromCompletionStage(here.get())
-                            : ask(node, request).map(decoder);
-            results.add(result.recover(failure -> refusedBy(node, Refusals.from(failure))));
+            CompletionStage<T> result =
+                    node == self.nodeId() ? here.get() : ask(node, request).thenApply(decoder);
+            results.add(
+                    result.exceptionallyCompose(
+                            failure -> refusedBy(node, Refusals.from(failure))));
         }
-        return Future.join(results).map(all -> all.<T>list()).toCompletionStage();
+        return Stages.all(results);
     }
 
-    private Future<Reply> ask(int node, Command request) {
+    private CompletionStage<Reply> ask(int node, Command request) {
         return metadata.view()
                 .node(node)
                 .map(member -> peers.askNode(member, request))
                 .orElseGet(
                         () ->
-                                Future.failedFuture(
+                                CompletableFuture.failedStage(
                                         Reason.CHANGED.refusal(
                                                 "it has left the cluster; try again")))
-                .compose(
+                .thenCompose(
                         reply ->
                                 reply instanceof Reply.Err err
                                         ? Refusals.failed(err)
-                                        : Future.succeededFuture(reply));
+                                        : CompletableFuture.completedStage(reply));
     }
 
-    private static <T> Future<T> refusedBy(int node, RefusedException refusal) {
-        return Future.failedFuture(
+    private static <T> CompletionStage<T> refusedBy(int node, RefusedException refusal) {
+        return CompletableFuture.failedStage(
                 refusal.withMessage("node %d: %s".formatted(node, refusal.message())));
     }
 
     private CompletionStage<ClusterMetadata> upToDate() {
-        return Refusals.caughtUp(metadata).map(current -> metadata.view()).toCompletionStage();
+        return Refusals.caughtUp(metadata).thenApply(current -> metadata.view());
     }
 
     /**

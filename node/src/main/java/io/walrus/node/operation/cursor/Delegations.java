@@ -92,7 +92,7 @@ public final class Delegations {
         }
         Future<Void> current =
                 metadata.view().mayAppearLater(call.delegation())
-                        ? Refusals.caughtUp(metadata)
+                        ? Future.fromCompletionStage(Refusals.caughtUp(metadata))
                         : Future.succeededFuture();
         return current.compose(
                         ready -> Future.fromCompletionStage(terms.coordinator(topic, machine)))
@@ -193,7 +193,7 @@ public final class Delegations {
     private Future<Optional<CursorPosition>> positionIn(Reply reply) {
         return reply instanceof Reply.Place at
                 ? Future.succeededFuture(Optional.of(new CursorPosition(at.segment(), at.offset())))
-                : Refusals.caughtUp(metadata).map(Optional.empty());
+                : Future.fromCompletionStage(Refusals.caughtUp(metadata)).map(Optional.empty());
     }
 
     private final class Machine implements StateMachine<Map<Long, Long>, CursorCoordinator> {

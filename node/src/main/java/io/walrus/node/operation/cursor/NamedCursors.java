@@ -70,13 +70,15 @@ public final class NamedCursors {
 
     /** Returns the topic after everything that was committed anywhere before. */
     private Future<TopicMetadata> latest(TopicMetadata topic) {
-        return Refusals.caughtUp(metadata)
+        return Future.fromCompletionStage(Refusals.caughtUp(metadata))
                 .map(current -> metadata.view().topic(topic.name()))
                 .compose(
                         known ->
                                 known.isPresent()
                                         ? Future.succeededFuture(known.get())
-                                        : Refusals.failed(Reply.Err.unknownTopic(topic.name())));
+                                        : Future.fromCompletionStage(
+                                                Refusals.failed(
+                                                        Reply.Err.unknownTopic(topic.name()))));
     }
 
     /** Returns the cursors in this node's view, with the latest commits of the delegated ones. */
@@ -134,7 +136,8 @@ public final class NamedCursors {
                                 delegations.onCommitted(cursor);
                             }
                             return isDelegated(outcome)
-                                    ? Refusals.caughtUp(metadata).compose(current -> again.get())
+                                    ? Future.fromCompletionStage(Refusals.caughtUp(metadata))
+                                            .compose(current -> again.get())
                                     : settled(moved(topic, name, outcome, "COMMIT"));
                         });
     }
@@ -164,7 +167,7 @@ public final class NamedCursors {
                 .compose(
                         refusal ->
                                 refusal.isPresent()
-                                        ? Refusals.failed(refusal.get())
+                                        ? Future.fromCompletionStage(Refusals.failed(refusal.get()))
                                         : createIfNew(topic, name));
     }
 
@@ -181,7 +184,7 @@ public final class NamedCursors {
                                 moved(topic, name, outcome, "TXCURSOR") instanceof Reply.Err err
                                                 && err.code() != ErrorCode.CURSOR_BACK
                                                 && !isDelegated(outcome)
-                                        ? Refusals.failed(err)
+                                        ? Future.fromCompletionStage(Refusals.failed(err))
                                         : Future.succeededFuture());
     }
 
@@ -209,9 +212,11 @@ public final class NamedCursors {
                         outcome ->
                                 outcome.isApplied()
                                         ? Future.succeededFuture()
-                                        : Refusals.failed(
-                                                Refusals.ofNewFeature(
-                                                        outcome, "it is safe to repeat CURSDEL")));
+                                        : Future.fromCompletionStage(
+                                                Refusals.failed(
+                                                        Refusals.ofNewFeature(
+                                                                outcome,
+                                                                "it is safe to repeat CURSDEL"))));
     }
 
     private Future<Outcome> releaseAndPropose(
@@ -228,7 +233,7 @@ public final class NamedCursors {
                 .compose(
                         outcome ->
                                 isDelegated(outcome)
-                                        ? Refusals.caughtUp(metadata)
+                                        ? Future.fromCompletionStage(Refusals.caughtUp(metadata))
                                                 .compose(current -> again.get())
                                         : Future.succeededFuture(outcome));
     }
@@ -238,7 +243,7 @@ public final class NamedCursors {
                 .compose(
                         refusal ->
                                 refusal.isPresent()
-                                        ? Refusals.failed(refusal.get())
+                                        ? Future.fromCompletionStage(Refusals.failed(refusal.get()))
                                         : Future.succeededFuture());
     }
 
@@ -249,7 +254,7 @@ public final class NamedCursors {
 
     private static Future<Reply> settled(Reply reply) {
         return reply instanceof Reply.Err err
-                ? Refusals.failed(err)
+                ? Future.fromCompletionStage(Refusals.failed(err))
                 : Future.succeededFuture(reply);
     }
 

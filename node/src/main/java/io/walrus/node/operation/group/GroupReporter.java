@@ -8,6 +8,7 @@ import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.operation.read.TopicReads;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Partition;
 import java.util.HashMap;
 import java.util.Map;
@@ -79,7 +80,7 @@ final class GroupReporter {
                 unsealed.put(segment.number(), count(topic, segment, next).toCompletableFuture());
             }
         }
-        return CompletableFuture.allOf(unsealed.values().toArray(CompletableFuture[]::new))
+        return Stages.all(unsealed.values())
                 .thenApply(
                         all ->
                                 TopicOffsets.readable(

@@ -34,9 +34,9 @@ public final class GroupRestart {
                 other.isEmpty()
                         ? CompletableFuture.completedStage(Optional.empty())
                         : node.report(StoredTopic.of(other.get()), group.name())
-                                .map(Optional::of)
-                                .otherwise(failure -> noneOrRefused(Refusals.from(failure), group))
-                                .toCompletionStage();
+                                .thenApply(Optional::of)
+                                .exceptionally(
+                                        failure -> noneOrRefused(Refusals.from(failure), group));
         return report.thenApply(known -> atBeginning(partition, group, known));
     }
 

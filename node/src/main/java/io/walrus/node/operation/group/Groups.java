@@ -1,6 +1,5 @@
 package io.walrus.node.operation.group;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
@@ -27,6 +26,7 @@ import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.ReadableEntries;
@@ -56,13 +56,14 @@ public final class Groups {
     /** What groups use of their node. */
     public interface Node extends CoordinatorNode {
 
-        Future<Void> register(String topic);
+        CompletionStage<Void> register(String topic);
 
         /** Asks the coordinator of a group in another partition for its state. */
-        Future<GroupReport> report(StoredTopic partition, String group);
+        CompletionStage<GroupReport> report(StoredTopic partition, String group);
 
         /** Waits until a place has an entry, and returns false if the time runs out first. */
-        Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax);
+        CompletionStage<Boolean> awaitEntry(
+                StoredTopic partition, CursorPosition place, int millisMax);
 
         /** Reads encoded stored records. */
         EntrySource records(StoredTopic topic);
@@ -309,22 +310,20 @@ public final class Groups {
             return CompletableFuture.completedFuture(null);
         }
         return node.report(new StoredTopic(partition.topicName(), 0), name)
-                .transform(
-                        first ->
-                                first.succeeded()
-                                        ? Future.fromCompletionStage(
-                                                group.store()
-                                                        .inherit(
-                                                                GroupSettings.of(first.result()),
-                                                                first.result().byKey()))
-                                        : notInherited(group, Refusals.from(first.cause())))
-                .toCompletionStage();
+                .handle(
+                        (first, failure) ->
+                                failure == null
+                                        ? group.store()
+                                                .inherit(GroupSettings.of(first), first.byKey())
+                                        : notInherited(group, Refusals.from(failure)))
+                .thenCompose(inherited -> inherited);
     }
 
-    private static Future<Void> notInherited(GroupCoordinator group, RefusedException first) {
+    private static CompletionStage<Void> notInherited(
+            GroupCoordinator group, RefusedException first) {
         return first.code() == ErrorCode.NO_GROUP
-                ? Future.succeededFuture()
-                : Future.failedFuture(
+                ? CompletableFuture.completedStage(null)
+                : CompletableFuture.failedStage(
                         Reason.PEER_UNAVAILABLE.refusal(
                                 "%s could not get its settings from partition 0 (%s); try again"
                                         .formatted(group.group(), first.message())));
@@ -370,13 +369,7 @@ public final class Groups {
                         .limit(REPORTS_MAX)
                         .map(this::reportIfKnown)
                         .toList();
-        return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
-                .thenApply(
-                        all ->
-                                asked.stream()
-                                        .map(CompletableFuture::join)
-                                        .flatMap(Optional::stream)
-                                        .toList());
+        return Stages.all(asked).thenApply(all -> all.stream().flatMap(Optional::stream).toList());
     }
 
     /** A topic that was just deleted is unknown. */

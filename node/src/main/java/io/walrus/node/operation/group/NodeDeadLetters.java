@@ -9,6 +9,7 @@ import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /** Dead letters in ordinary topics of the cluster. */
 final class NodeDeadLetters implements DeadLetters {
@@ -42,19 +44,11 @@ final class NodeDeadLetters implements DeadLetters {
         if (letters.isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
+        Function<AppendRequest, CompletionStage<Void>> store =
+                request -> node.append(topic, request).thenAccept(NodeDeadLetters::requireStored);
         return created(topic)
-                .thenCompose(
-                        there ->
-                                CompletableFuture.allOf(
-                                        requests(letters).stream()
-                                                .map(
-                                                        request ->
-                                                                node.append(topic, request)
-                                                                        .thenAccept(
-                                                                                NodeDeadLetters
-                                                                                        ::requireStored)
-                                                                        .toCompletableFuture())
-                                                .toArray(CompletableFuture[]::new)));
+                .thenCompose(there -> Stages.each(requests(letters), store))
+                .thenAccept(stored -> {});
     }
 
     /** The letters of plain entries stay plain, because earlier releases cannot store records. */
@@ -88,7 +82,6 @@ final class NodeDeadLetters implements DeadLetters {
             return CompletableFuture.completedStage(null);
         }
         return node.register(topic)
-                .toCompletionStage()
                 .thenCompose(
                         created ->
                                 replicas.initDeadLetters(

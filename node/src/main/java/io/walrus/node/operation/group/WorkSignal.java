@@ -2,6 +2,7 @@ package io.walrus.node.operation.group;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Stages;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
@@ -55,11 +56,11 @@ final class WorkSignal {
         }
         var started = new EntryWait(place, new CompletableFuture<>());
         entryWait = started;
-        node.awaitEntry(topic, place, millisMax)
-                .onComplete(
-                        ended -> {
-                            started.ended().complete(null);
-                            signal();
-                        });
+        Stages.onComplete(
+                node.awaitEntry(topic, place, millisMax),
+                (hasEntry, failure) -> {
+                    started.ended().complete(null);
+                    signal();
+                });
     }
 }

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.read;
 
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.NodeMetadata;
@@ -26,6 +25,7 @@ import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -60,11 +60,10 @@ final class PeerReads {
             RecordSink sink) {
         var read = new Read(node, segment, known, offset, sink);
         EntryForm form = node.equals(older.get(node.id())) ? olderForm(sink) : EntryForm.PLACED;
-        return (segment.generation() > 0 ? askGeneration(read) : ask(read, form))
-                .toCompletionStage();
+        return segment.generation() > 0 ? askGeneration(read) : ask(read, form);
     }
 
-    private Future<ReadResult> askGeneration(Read read) {
+    private CompletionStage<ReadResult> askGeneration(Read read) {
         StoredSegment segment = read.segment();
         var request =
                 new GenerationCommand.Read(
@@ -75,14 +74,14 @@ final class PeerReads {
                         Math.max(1, read.sink().bytesWanted()),
                         RecordSink.Reach.BY_CODE.indexOf(read.sink().reach()));
         return peers.askBriefly(read.node(), new PinnedCommand(segment.topic().id(), 0, request))
-                .map(reply -> take(read, EntryForm.RECORD, unlessRefused(segment, reply)));
+                .thenApply(reply -> take(read, EntryForm.RECORD, unlessRefused(segment, reply)));
     }
 
     private static EntryForm olderForm(RecordSink sink) {
         return sink.needsOnlyPayloads() ? EntryForm.PAYLOAD : EntryForm.RECORD;
     }
 
-    private Future<ReadResult> ask(Read read, EntryForm form) {
+    private CompletionStage<ReadResult> ask(Read read, EntryForm form) {
         boolean wantsAll =
                 form == EntryForm.PLACED
                         && read.sink().isolation() != RecordSink.Isolation.COMMITTED;
@@ -92,23 +91,25 @@ final class PeerReads {
                         wantsAll ? PlacedRead.UNCOMMITTED : 0,
                         request(read, form));
         return peers.askBriefly(read.node(), pinned)
-                .compose(
-                        reply -> {
-                            boolean isUnknown =
-                                    reply instanceof Reply.Err err
-                                            && err.code() == ErrorCode.NO_COMMAND
-                                            && pinned.verb() != Verb.TXREAD;
-                            if (isUnknown && form == EntryForm.PLACED) {
-                                older.put(read.node().id(), read.node());
-                                return ask(read, olderForm(read.sink()));
-                            }
-                            if (isUnknown && form == EntryForm.RECORD) {
-                                // A release without READR has only plain entries.
-                                return ask(read, EntryForm.TIMED);
-                            }
-                            return Future.succeededFuture(
-                                    take(read, form, unlessRefused(read.segment(), reply)));
-                        });
+                .thenCompose(reply -> takeOrAskAgain(read, form, pinned.verb(), reply));
+    }
+
+    private CompletionStage<ReadResult> takeOrAskAgain(
+            Read read, EntryForm form, Verb sent, Reply reply) {
+        boolean isUnknown =
+                reply instanceof Reply.Err err
+                        && err.code() == ErrorCode.NO_COMMAND
+                        && sent != Verb.TXREAD;
+        if (isUnknown && form == EntryForm.PLACED) {
+            older.put(read.node().id(), read.node());
+            return ask(read, olderForm(read.sink()));
+        }
+        if (isUnknown && form == EntryForm.RECORD) {
+            // A release without READR has only plain entries.
+            return ask(read, EntryForm.TIMED);
+        }
+        return CompletableFuture.completedStage(
+                take(read, form, unlessRefused(read.segment(), reply)));
     }
 
     private static Command.OnTopic request(Read read, EntryForm form) {

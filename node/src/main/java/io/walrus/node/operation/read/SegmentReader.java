@@ -221,7 +221,7 @@ public final class SegmentReader {
     private CompletionStage<ReadResult> againIfHeldBack(
             ReadResult result, Supplier<CompletionStage<ReadResult>> read) {
         return result.stop() == Stop.END_OF_TOPIC && result.count() == 0
-                ? Refusals.caughtUp(metadata).toCompletionStage().thenCompose(current -> read.get())
+                ? Refusals.caughtUp(metadata).thenCompose(current -> read.get())
                 : CompletableFuture.completedFuture(result);
     }
 
@@ -459,8 +459,7 @@ public final class SegmentReader {
             NodeMetadata node, StoredSegment segment, Command.OnTopic request, boolean isPatient) {
         var pinned = new PinnedCommand(segment.topic().id(), 0, request);
         return (isPatient ? peers.ask(node, pinned) : peers.askBriefly(node, pinned))
-                .map(reply -> PeerReads.unlessRefused(segment, reply))
-                .toCompletionStage();
+                .thenApply(reply -> PeerReads.unlessRefused(segment, reply));
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.topic;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -22,6 +21,7 @@ import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -45,7 +45,7 @@ public final class TopicAdmin {
     }
 
     /** Creates a topic. Returns false, and changes nothing, if it exists. */
-    public Future<Boolean> create(NewTopic topic) {
+    public CompletionStage<Boolean> create(NewTopic topic) {
         SortedMap<String, String> settings;
         try {
             settings = SettingsChange.ofNewTopic(topic.settings());
@@ -55,14 +55,14 @@ public final class TopicAdmin {
             return badRequest(invalid);
         }
         return find(topic.name())
-                .compose(
+                .thenCompose(
                         known ->
                                 known.isPresent()
-                                        ? Future.succeededFuture(false)
+                                        ? CompletableFuture.completedStage(false)
                                         : create(topic, settings));
     }
 
-    private Future<Boolean> create(NewTopic topic, SortedMap<String, String> settings) {
+    private CompletionStage<Boolean> create(NewTopic topic, SortedMap<String, String> settings) {
         return propose(
                 topic.partitions(),
                 topic.replicas(),
@@ -83,47 +83,50 @@ public final class TopicAdmin {
      *
      * @param assigned the placement of each new partition, or empty to leave them to the cluster
      */
-    public Future<Void> grow(String topic, int count, List<Placement> assigned) {
+    public CompletionStage<Void> grow(String topic, int count, List<Placement> assigned) {
         try {
             requireBetween("partitions", 1, count, TopicName.PARTITIONS_MAX);
         } catch (IllegalArgumentException invalid) {
             return badRequest(invalid);
         }
-        return grow(topic, count, assigned, ATTEMPTS_MAX).mapEmpty();
+        return grow(topic, count, assigned, ATTEMPTS_MAX).thenAccept(done -> {});
     }
 
     /** Creates the topic, or adds partitions if it exists. */
-    public Future<Void> setPartitions(String topic, int count) {
+    public CompletionStage<Void> setPartitions(String topic, int count) {
         // A single partition needs no new feature level, so it leaves a downgrade possible.
-        Future<Boolean> isComplete =
+        CompletionStage<Boolean> isComplete =
                 count == 1
-                        ? changes.register(topic).map(false)
+                        ? changes.register(topic).thenApply(done -> false)
                         : create(new NewTopic(topic, count, 0));
-        return isComplete.compose(
-                done -> done ? Future.succeededFuture() : grow(topic, count, List.of()));
+        return isComplete.thenCompose(
+                done ->
+                        done
+                                ? CompletableFuture.completedStage(null)
+                                : grow(topic, count, List.of()));
     }
 
-    private Future<Boolean> grow(
+    private CompletionStage<Boolean> grow(
             String topic, int count, List<Placement> assigned, int attemptsLeft) {
         if (attemptsLeft == 0) {
             return contended(topic);
         }
         return find(topic)
-                .compose(
+                .thenCompose(
                         known ->
                                 known.isEmpty()
                                         ? Refusals.failed(Reply.Err.unknownTopic(topic))
                                         : grow(known.get(), count, assigned, attemptsLeft));
     }
 
-    private Future<Boolean> grow(
+    private CompletionStage<Boolean> grow(
             TopicMetadata topic, int count, List<Placement> assigned, int attemptsLeft) {
         int added = count - topic.partitions();
         if (added == 0) {
-            return Future.succeededFuture(false);
+            return CompletableFuture.completedStage(false);
         }
         if (added < 0) {
-            return Future.failedFuture(
+            return CompletableFuture.failedStage(
                     Reason.FEWER_PARTITIONS.refusal(
                             "topic %s has %d partitions and their number can only grow, got %d; to have fewer, create a new topic"
                                     .formatted(topic.name(), topic.partitions(), count)));
@@ -143,14 +146,14 @@ public final class TopicAdmin {
     }
 
     /** Catches up first, because another node may just have created, grown or deleted the topic. */
-    private Future<Optional<TopicMetadata>> find(String topic) {
+    private CompletionStage<Optional<TopicMetadata>> find(String topic) {
         if (!TopicName.isValid(topic) || !TopicKind.of(topic).mayHavePartitions()) {
-            return Future.failedFuture(
+            return CompletableFuture.failedStage(
                     new RefusedException(
                             ErrorCode.BAD_TOPIC,
                             "a topic's name must be 1-249 characters from A-Z a-z 0-9 . _ -, and must not be . or .. or start with __group.<number>."));
         }
-        return Refusals.caughtUp(metadata).map(current -> metadata.view().topic(topic));
+        return Refusals.caughtUp(metadata).thenApply(current -> metadata.view().topic(topic));
     }
 
     /**
@@ -158,16 +161,16 @@ public final class TopicAdmin {
      *
      * @param ifOutdated continues if another request has grown or deleted the topic meanwhile
      */
-    private Future<Boolean> propose(
+    private CompletionStage<Boolean> propose(
             int added,
             int replicas,
             List<TopicMetadata> existing,
             List<Placement> assigned,
             Function<List<Placement>, MetadataCommand> command,
-            Supplier<Future<Boolean>> ifOutdated) {
+            Supplier<CompletionStage<Boolean>> ifOutdated) {
         Optional<RefusedException> refusal = changes.refusalToAdd(added);
         if (refusal.isPresent()) {
-            return Future.failedFuture(refusal.get());
+            return CompletableFuture.failedStage(refusal.get());
         }
         IntFunction<List<Placement>> spread =
                 leader ->
@@ -182,8 +185,8 @@ public final class TopicAdmin {
                 assigned.isEmpty()
                         ? changes.proposeWithLeader(leader -> command.apply(spread.apply(leader)))
                         : Upgrades.propose(metadata, command.apply(assigned));
-        return Future.fromCompletionStage(proposed)
-                .compose(outcome -> isOutdated(outcome) ? ifOutdated.get() : resultOf(outcome));
+        return proposed.thenCompose(
+                outcome -> isOutdated(outcome) ? ifOutdated.get() : resultOf(outcome));
     }
 
     private static boolean isOutdated(Outcome outcome) {
@@ -192,14 +195,14 @@ public final class TopicAdmin {
                         || refused.code() == RefusalCode.UNKNOWN_TOPIC);
     }
 
-    private static Future<Boolean> resultOf(Outcome outcome) {
+    private static CompletionStage<Boolean> resultOf(Outcome outcome) {
         return outcome instanceof Outcome.Applied applied
-                ? Future.succeededFuture(applied.changed())
+                ? CompletableFuture.completedStage(applied.changed())
                 : Refusals.failed(Refusals.ofNewFeature(outcome, TopicChanges.IF_UNKNOWN));
     }
 
-    private static Future<Boolean> contended(String topic) {
-        return Future.failedFuture(
+    private static CompletionStage<Boolean> contended(String topic) {
+        return CompletableFuture.failedStage(
                 new RefusedException(
                         ErrorCode.BUSY,
                         "other requests keep changing topic " + topic + "; try again"));
@@ -213,8 +216,8 @@ public final class TopicAdmin {
         }
     }
 
-    static <T> Future<T> badRequest(IllegalArgumentException invalid) {
-        return Future.failedFuture(
+    static <T> CompletionStage<T> badRequest(IllegalArgumentException invalid) {
+        return CompletableFuture.failedStage(
                 new RefusedException(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage())));
     }
 }

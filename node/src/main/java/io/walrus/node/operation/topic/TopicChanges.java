@@ -1,6 +1,5 @@
 package io.walrus.node.operation.topic;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.LeaderRotation;
 import io.walrus.metadata.MetadataCommand;
@@ -91,12 +90,14 @@ public final class TopicChanges {
      * Creates a topic; succeeds if it exists. A topic that this node still shows may just have been
      * deleted on another one, so the node first catches up with the metadata.
      */
-    public Future<Void> register(String topic) {
+    public CompletionStage<Void> register(String topic) {
         return isKnown(topic)
                 ? Refusals.caughtUp(metadata)
-                        .compose(
+                        .thenCompose(
                                 current ->
-                                        isKnown(topic) ? Future.succeededFuture() : create(topic))
+                                        isKnown(topic)
+                                                ? CompletableFuture.completedStage(null)
+                                                : create(topic))
                 : create(topic);
     }
 
@@ -127,16 +128,16 @@ public final class TopicChanges {
                 : Optional.empty();
     }
 
-    private Future<Void> create(String topic) {
+    private CompletionStage<Void> create(String topic) {
         Optional<RefusedException> refusal =
                 registering.contains(topic) ? Optional.empty() : refusalToAdd(1);
         if (refusal.isPresent()) {
-            return Future.failedFuture(refusal.get());
+            return CompletableFuture.failedStage(refusal.get());
         }
         registering.add(topic);
-        return Future.fromCompletionStage(proposeWithLeader(leader -> creation(topic, leader)))
-                .andThen(ended -> registering.remove(topic))
-                .compose(outcome -> registered(topic, outcome));
+        return proposeWithLeader(leader -> creation(topic, leader))
+                .whenComplete((value, failure) -> registering.remove(topic))
+                .thenCompose(outcome -> registered(topic, outcome));
     }
 
     private MetadataCommand creation(String topic, int leader) {
@@ -187,10 +188,10 @@ public final class TopicChanges {
         creations--;
     }
 
-    private Future<Void> registered(String topic, Outcome outcome) {
+    private CompletionStage<Void> registered(String topic, Outcome outcome) {
         String ifUnknown = "the topic may have been created, and " + IF_UNKNOWN;
         if (outcome.isApplied() || isKnown(topic)) {
-            return Future.succeededFuture();
+            return CompletableFuture.completedStage(null);
         }
         return Refusals.failed(
                 topic.length() > TopicName.LENGTH_MAX
@@ -199,27 +200,27 @@ public final class TopicChanges {
     }
 
     /** Deletes this topic, and not a later one of the same name. */
-    public Future<Void> delete(TopicMetadata topic) {
+    public CompletionStage<Void> delete(TopicMetadata topic) {
         EndedGuarantee.logRemoval(EndedGuarantee.ofDeletion(topic));
         return Refusals.applied(
                         metadata.propose(new MetadataCommand.DeleteTopic(topic.name(), topic.id())),
                         "the topic may have been deleted; check with 'walrus topic list'")
-                .recover(
+                .exceptionallyCompose(
                         failure ->
                                 StoredTopic.of(topic).isIn(metadata.view())
-                                        ? Future.failedFuture(failure)
-                                        : Future.succeededFuture());
+                                        ? CompletableFuture.failedStage(failure)
+                                        : CompletableFuture.completedStage(null));
     }
 
     /** Sets the read rule of the shared cursor; takes effect when its owner sees the change. */
-    public Future<Void> setReads(TopicMetadata topic, ReadRule rule) {
+    public CompletionStage<Void> setReads(TopicMetadata topic, ReadRule rule) {
         return apply(List.of(new MetadataCommand.SetReads(topic.name(), topic.id(), rule)));
     }
 
     /** Applies the edits of CONFIG to the latest settings, which another node may have changed. */
-    public Future<Void> configure(TopicMetadata topic, Map<String, String> edits) {
+    public CompletionStage<Void> configure(TopicMetadata topic, Map<String, String> edits) {
         if (topic.isInternal()) {
-            return Future.failedFuture(
+            return CompletableFuture.failedStage(
                     new RefusedException(
                             ErrorCode.BAD_REQUEST,
                             "internal topics are neither compressed nor compacted, got "
@@ -229,17 +230,17 @@ public final class TopicChanges {
     }
 
     /** Sets how much of a topic is kept; without a rule, the cluster default applies. */
-    public Future<Void> setRetention(TopicMetadata topic, Optional<RetentionRule> rule) {
+    public CompletionStage<Void> setRetention(TopicMetadata topic, Optional<RetentionRule> rule) {
         return change(topic, (view, latest) -> SettingsChange.keeping(view, latest, rule));
     }
 
-    private Future<Void> change(
+    private CompletionStage<Void> change(
             TopicMetadata topic,
             BiFunction<ClusterMetadata, TopicMetadata, List<MetadataCommand>> plan) {
-        return Refusals.caughtUp(metadata).compose(current -> changeLatest(topic, plan));
+        return Refusals.caughtUp(metadata).thenCompose(current -> changeLatest(topic, plan));
     }
 
-    private Future<Void> changeLatest(
+    private CompletionStage<Void> changeLatest(
             TopicMetadata asked,
             BiFunction<ClusterMetadata, TopicMetadata, List<MetadataCommand>> plan) {
         ClusterMetadata view = metadata.view();
@@ -256,17 +257,17 @@ public final class TopicChanges {
         return apply(commands);
     }
 
-    private Future<Void> apply(List<MetadataCommand> commands) {
+    private CompletionStage<Void> apply(List<MetadataCommand> commands) {
         EndedGuarantee.log(metadata.view(), commands);
-        Future<Void> applied = Future.succeededFuture();
+        CompletionStage<Void> applied = CompletableFuture.completedStage(null);
         for (MetadataCommand command : commands) {
-            applied = applied.compose(before -> propose(command));
+            applied = applied.thenCompose(before -> propose(command));
         }
         return applied;
     }
 
     /** The verbs that are older than partitions keep their error code for a missing feature. */
-    private Future<Void> propose(MetadataCommand command) {
+    private CompletionStage<Void> propose(MetadataCommand command) {
         CompletionStage<Outcome> proposed = Upgrades.propose(metadata, command);
         return command instanceof PartitionCommand
                 ? Refusals.appliedNewFeature(proposed, IF_UNKNOWN)
@@ -274,28 +275,25 @@ public final class TopicChanges {
     }
 
     /** The same for all topics that have no rule of their own. */
-    public Future<Void> setDefaultRetention(RetentionRule rule) {
+    public CompletionStage<Void> setDefaultRetention(RetentionRule rule) {
         return apply(List.of(new MetadataCommand.SetRetention("", 0, Optional.of(rule))));
     }
 
     /** Sets how many replicas the topic's segments are to have. */
-    public Future<Void> setReplicas(TopicMetadata topic, int replicas) {
+    public CompletionStage<Void> setReplicas(TopicMetadata topic, int replicas) {
         return setReplicas(new MetadataCommand.SetReplicas(topic.name(), topic.id(), replicas));
     }
 
     /** The same for all topics that have no number of their own. */
-    public Future<Void> setDefaultReplicas(int replicas) {
+    public CompletionStage<Void> setDefaultReplicas(int replicas) {
         return setReplicas(new MetadataCommand.SetReplicas("", 0, replicas));
     }
 
-    private Future<Void> setReplicas(MetadataCommand.SetReplicas set) {
+    private CompletionStage<Void> setReplicas(MetadataCommand.SetReplicas set) {
         return apply(List.of(set))
-                .compose(
+                .thenCompose(
                         applied ->
-                                Future.fromCompletionStage(
-                                        rolloverCheck.await(
-                                                this::areAllReplicated, ROLLOVER_MILLIS_MAX)))
-                .mapEmpty();
+                                rolloverCheck.await(this::areAllReplicated, ROLLOVER_MILLIS_MAX));
     }
 
     /** Whether the leaders have rolled over, so that the client's next ack comes from two disks. */

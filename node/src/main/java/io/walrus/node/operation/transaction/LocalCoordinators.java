@@ -1,6 +1,5 @@
 package io.walrus.node.operation.transaction;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
@@ -45,9 +44,9 @@ final class LocalCoordinators {
         }
     }
 
-    Future<?> answer(TopicMetadata topic, CoordinatorRequest request) {
-        return Future.fromCompletionStage(terms.coordinator(topic, new Machine(topic.partition())))
-                .compose(coordinator -> coordinator.answer(request));
+    CompletionStage<?> answer(TopicMetadata topic, CoordinatorRequest request) {
+        return terms.coordinator(topic, new Machine(topic.partition()))
+                .thenCompose(coordinator -> coordinator.answer(request));
     }
 
     Optional<TransactionCoordinator> loaded(String topic) {

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.transaction;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -14,11 +13,16 @@ import io.walrus.node.storage.producer.InTransaction.Marker;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionCommand;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
@@ -44,36 +48,24 @@ final class Markers {
      *
      * @param offsetMax limits the target of a cursor, and may fall after a loss
      */
-    Future<?> send(
+    CompletionStage<?> send(
             Marker marker,
             List<Participant> participants,
             ToLongFunction<Participant> offsetMax,
             BooleanSupplier isOver) {
         var failures = new FailureLog(() -> "finishing transaction " + marker.transaction());
-        return Future.all(
-                        participants.stream()
-                                .map(
-                                        one ->
-                                                retry.run(
-                                                        () ->
-                                                                send(marker, one, offsetMax)
-                                                                        .toCompletionStage(),
-                                                        isOver,
-                                                        failure ->
-                                                                failures.failed(
-                                                                        Refusals.of(failure)
-                                                                                .message())))
-                                .map(Future::fromCompletionStage)
-                                .toList())
-                .onSuccess(all -> failures.succeeded());
+        Consumer<Throwable> log = failure -> failures.failed(Refusals.of(failure).message());
+        Function<Participant, CompletionStage<Void>> sendUntilStored =
+                one -> retry.run(() -> send(marker, one, offsetMax), isOver, log);
+        return Stages.each(participants, sendUntilStored).thenRun(failures::succeeded);
     }
 
-    private Future<Void> send(
+    private CompletionStage<Void> send(
             Marker marker, Participant participant, ToLongFunction<Participant> offsetMax) {
         StoredTopic topic = participant.topic();
         Participant.Cursor cursor = participant.cursor();
         if (topic.isDeletedIn(metadata.view()) || (cursor != null && !marker.commits())) {
-            return Future.succeededFuture();
+            return CompletableFuture.completedStage(null);
         }
         return cursor == null
                 ? call(
@@ -87,47 +79,45 @@ final class Markers {
     }
 
     /** Like COMMIT, this never moves a cursor back. */
-    private Future<Void> move(StoredTopic topic, Participant.Cursor cursor, LongSupplier target) {
+    private CompletionStage<Void> move(
+            StoredTopic topic, Participant.Cursor cursor, LongSupplier target) {
         return locate(topic, target)
-                .compose(
-                        place ->
-                                call(
-                                        topic,
-                                        new Command.Commit(
-                                                topic.name(),
-                                                cursor.name(),
-                                                place.segment(),
-                                                place.offset())))
-                .recover(
-                        failure -> {
-                            RefusedException cause = Refusals.from(failure);
-                            if (cause.code() == ErrorCode.BAD_REQUEST) {
-                                // The target was valid when it joined, so entries or the cursor
-                                // were lost.
-                                LOG.log(
-                                        System.Logger.Level.WARNING,
-                                        "a committed transaction cannot move the cursor {0} of {1}: {2}",
-                                        cursor.name(),
-                                        topic,
-                                        cause.message());
-                            } else if (cause.code() != ErrorCode.CURSOR_BACK) {
-                                return Future.failedFuture(cause);
-                            }
-                            return Future.succeededFuture();
-                        });
+                .thenCompose(place -> commit(topic, cursor.name(), place))
+                .exceptionallyCompose(failure -> skipIfFinal(topic, cursor.name(), failure));
+    }
+
+    private CompletionStage<Void> commit(StoredTopic topic, String cursor, CursorPosition place) {
+        return call(
+                topic, new Command.Commit(topic.name(), cursor, place.segment(), place.offset()));
+    }
+
+    private static CompletionStage<Void> skipIfFinal(
+            StoredTopic topic, String cursor, Throwable failure) {
+        RefusedException cause = Refusals.from(failure);
+        if (cause.code() == ErrorCode.BAD_REQUEST) {
+            // The target was valid when it joined, so entries or the cursor were lost.
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "a committed transaction cannot move the cursor {0} of {1}: {2}",
+                    cursor,
+                    topic,
+                    cause.message());
+        } else if (cause.code() != ErrorCode.CURSOR_BACK) {
+            return CompletableFuture.failedStage(cause);
+        }
+        return CompletableFuture.completedStage(null);
     }
 
     /** The lookup may wait for the very seal that lowers the target. */
-    private Future<CursorPosition> locate(StoredTopic topic, LongSupplier target) {
+    private CompletionStage<CursorPosition> locate(StoredTopic topic, LongSupplier target) {
         long start = topic.knownIn(metadata.view()).map(TopicMetadata::startOffset).orElse(0L);
         long offset = target.getAsLong();
-        Future<CursorPosition> found =
-                Future.fromCompletionStage(plane.locate(topic, Math.max(start, offset)));
-        return found.transform(
-                ended -> target.getAsLong() < offset ? locate(topic, target) : found);
+        CompletionStage<CursorPosition> found = plane.locate(topic, Math.max(start, offset));
+        return found.handle((place, failure) -> target.getAsLong() < offset)
+                .thenCompose(hasFallen -> hasFallen ? locate(topic, target) : found);
     }
 
-    private Future<Void> call(StoredTopic topic, Command.OnTopic command) {
-        return Future.fromCompletionStage(router.call(topic, command, ReplyCodecs.DONE));
+    private CompletionStage<Void> call(StoredTopic topic, Command.OnTopic command) {
+        return router.call(topic, command, ReplyCodecs.DONE);
     }
 }

@@ -1,7 +1,5 @@
 package io.walrus.node.operation.transaction;
 
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.operation.coordinator.Coordinator;
@@ -16,6 +14,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.Pauses;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -59,7 +58,7 @@ final class TransactionCoordinator implements Coordinator {
     private final Runnable wake;
 
     /** The decided transactions, each with the completion of its markers. */
-    private final Map<Long, Promise<Void>> finishing = new HashMap<>();
+    private final Map<Long, CompletableFuture<Void>> finishing = new HashMap<>();
 
     private final List<TransactionRecord> unwritten = new ArrayList<>();
     private final List<Runnable> afterUnlock = new ArrayList<>();
@@ -103,26 +102,26 @@ final class TransactionCoordinator implements Coordinator {
     }
 
     /** Sends a result or a refusal only once everything that it rests on is stored. */
-    Future<?> answer(CoordinatorRequest request) {
-        Future<?> result;
+    CompletionStage<?> answer(CoordinatorRequest request) {
+        CompletionStage<?> result;
         CompletionStage<Void> stored;
         synchronized (this) {
             try {
                 result = decide(request);
             } catch (RefusedException refused) {
-                result = Future.failedFuture(refused);
+                result = CompletableFuture.failedStage(refused);
             }
             stored = writeChanges() ? log.stored() : log.confirmed();
         }
         flush();
-        Future<?> decided = result;
-        return Future.fromCompletionStage(stored).compose(done -> decided);
+        CompletionStage<?> decided = result;
+        return stored.thenCompose(done -> decided);
     }
 
-    private Future<?> decide(CoordinatorRequest request) {
+    private CompletionStage<?> decide(CoordinatorRequest request) {
         if (request instanceof CoordinatorRequest.Join join) {
             long number = rules.join(join);
-            return finished(state.unfinishedOf(join.producer().id())).map(number);
+            return finished(state.unfinishedOf(join.producer().id())).thenApply(done -> number);
         }
         if (request instanceof CoordinatorRequest.End end) {
             if (end.commits() && pauses.remainingMillis(monotonicMillis()) > 0) {
@@ -131,42 +130,42 @@ final class TransactionCoordinator implements Coordinator {
             if (end.commits()) {
                 state.openOf(end.producer()).ifPresent(this::abortIfPartIsLost);
             }
-            return Future.succeededFuture(rules.end(end));
+            return CompletableFuture.completedStage(rules.end(end));
         }
         if (request instanceof CoordinatorRequest.Latest latest) {
-            return Future.succeededFuture(rules.latest(latest.producer()));
+            return CompletableFuture.completedStage(rules.latest(latest.producer()));
         }
         if (request instanceof CoordinatorRequest.Await await) {
-            return finished(state.unfinishedOf(await.id())).map(true);
+            return finished(state.unfinishedOf(await.id())).thenApply(done -> true);
         }
         if (request instanceof CoordinatorRequest.Init init) {
-            return Future.succeededFuture(rules.init(init));
+            return CompletableFuture.completedStage(rules.init(init));
         }
         if (request instanceof CoordinatorRequest.Abort abort) {
-            return Future.succeededFuture(abort(abort.number()));
+            return CompletableFuture.completedStage(abort(abort.number()));
         }
         if (request instanceof CoordinatorRequest.Unknown among) {
             repeatCommits(
                     one ->
                             among.numbers().contains(one.number())
                                     && LostParts.find(view.get(), one).isPresent());
-            return Future.succeededFuture(
+            return CompletableFuture.completedStage(
                     among.numbers().stream()
                             .filter(number -> state.find(number).isEmpty())
                             .toArray(Long[]::new));
         }
         if (request instanceof CoordinatorRequest.Pause pause) {
             pauses = pauses.with(pause.owner(), monotonicMillis() + pause.millis());
-            return Future.succeededFuture(commitMark);
+            return CompletableFuture.completedStage(commitMark);
         }
         if (request instanceof CoordinatorRequest.AwaitCommits) {
             return finished(
                             state.unfinished().stream()
                                     .filter(one -> one.state == State.COMMITTING)
                                     .toList())
-                    .map(true);
+                    .thenApply(done -> true);
         }
-        return Future.succeededFuture(
+        return CompletableFuture.completedStage(
                 describe((CoordinatorRequest.Describe) request).toArray(TransactionReport[]::new));
     }
 
@@ -186,19 +185,19 @@ final class TransactionCoordinator implements Coordinator {
     }
 
     /** Completes when those of the transactions that are decided have stored their markers. */
-    private Future<?> finished(List<Unfinished> some) {
-        var awaited = new ArrayList<Future<Void>>();
+    private CompletionStage<?> finished(List<Unfinished> some) {
+        var awaited = new ArrayList<CompletionStage<Void>>();
         for (Unfinished one : some) {
-            Promise<Void> done = finishing.get(one.number());
+            CompletableFuture<Void> done = finishing.get(one.number());
             if (done != null) {
-                awaited.add(done.future());
+                awaited.add(done);
             }
         }
         return awaited.isEmpty()
-                ? Future.succeededFuture()
+                ? CompletableFuture.completedStage(null)
                 : scheduler.within(
                         WAIT_MILLIS_MAX,
-                        Future.all(awaited),
+                        Stages.all(awaited),
                         () ->
                                 Reason.RECOVERING.refusal(
                                         "an earlier transaction is still waiting for one of its participants; try again"));
@@ -228,7 +227,7 @@ final class TransactionCoordinator implements Coordinator {
     }
 
     private void finishAfter(CompletionStage<Void> decision, Unfinished transaction) {
-        Promise<Void> done = Promise.promise();
+        CompletableFuture<Void> done = new CompletableFuture<>();
         finishing.put(transaction.number(), done);
         var marker =
                 new InTransaction.Marker(
@@ -237,21 +236,20 @@ final class TransactionCoordinator implements Coordinator {
         ToLongFunction<Participant> offsetMax =
                 one -> LostParts.firstReusedOffset(view.get(), transaction, one);
         BooleanSupplier isOver = log.ended().toCompletableFuture()::isDone;
-        afterUnlock.add(
+        Supplier<CompletionStage<Void>> finish =
                 () ->
-                        Future.fromCompletionStage(decision)
-                                .compose(
+                        decision.thenCompose(
                                         stored ->
                                                 markers.send(
                                                         marker, participants, offsetMax, isOver))
-                                .compose(sent -> forget(marker.transaction(), participants))
-                                .onSuccess(done::complete));
+                                .thenCompose(sent -> forget(marker.transaction(), participants));
+        afterUnlock.add(() -> Stages.onSuccess(finish.get(), done::complete));
     }
 
     /**
      * Unlike a marker, a repeated move of a cursor could undo a SEEK, so that is stored at once.
      */
-    private Future<Void> forget(long number, List<Participant> participants) {
+    private CompletionStage<Void> forget(long number, List<Participant> participants) {
         var finished = new Finished(number);
         CompletionStage<Void> stored = CompletableFuture.completedStage(null);
         synchronized (this) {
@@ -265,7 +263,7 @@ final class TransactionCoordinator implements Coordinator {
         }
         log.flush();
         wake.run();
-        return Future.fromCompletionStage(stored);
+        return stored;
     }
 
     private void flush() {

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.transaction;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicKind;
@@ -20,13 +19,17 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -97,30 +100,24 @@ public final class Transactions implements Participants.Coordinators {
     /**
      * Creates the internal topic if necessary. Fails with {@code UNSUPPORTED} before the upgrade.
      */
-    public Future<Void> prepare() {
+    public CompletionStage<Void> prepare() {
         if (metadata.view().topic(TopicKind.TRANSACTIONS_TOPIC).isPresent()) {
-            return Future.succeededFuture();
+            return CompletableFuture.completedStage(null);
         }
-        return Refusals.caughtUp(metadata)
-                .compose(
-                        current -> {
-                            int level = metadata.view().featureLevel();
-                            if (level < FeatureLevel.RECOVERY) {
-                                throw new RefusedException(
-                                        ErrorCode.UNSUPPORTED,
-                                        "transactions need feature level %d, but the cluster is at level %d; upgrade all nodes, and then run 'walrus cluster upgrade'"
-                                                .formatted(FeatureLevel.RECOVERY, level));
-                            }
-                            return Future.fromCompletionStage(
-                                            plane.create(
-                                                    new NewTopic(
-                                                            TopicKind.TRANSACTIONS_TOPIC,
-                                                            COORDINATORS,
-                                                            StateReplicas.ofShared(
-                                                                    metadata.view(),
-                                                                    TopicKind.TRANSACTIONS_TOPIC))))
-                                    .mapEmpty();
-                        });
+        return Refusals.caughtUp(metadata).thenCompose(current -> createTopic());
+    }
+
+    private CompletionStage<Void> createTopic() {
+        int level = metadata.view().featureLevel();
+        if (level < FeatureLevel.RECOVERY) {
+            throw new RefusedException(
+                    ErrorCode.UNSUPPORTED,
+                    "transactions need feature level %d, but the cluster is at level %d; upgrade all nodes, and then run 'walrus cluster upgrade'"
+                            .formatted(FeatureLevel.RECOVERY, level));
+        }
+        int replicas = StateReplicas.ofShared(metadata.view(), TopicKind.TRANSACTIONS_TOPIC);
+        return plane.create(new NewTopic(TopicKind.TRANSACTIONS_TOPIC, COORDINATORS, replicas))
+                .thenAccept(isNew -> {});
     }
 
     /**
@@ -130,32 +127,29 @@ public final class Transactions implements Participants.Coordinators {
      * @param expected null to fence the holder, or the caller's last epoch to continue as the
      *     holder
      */
-    public Future<TransactionalProducer> init(
+    public CompletionStage<TransactionalProducer> init(
             String id, int timeoutMillis, @Nullable TransactionalProducer expected) {
         var init = new CoordinatorRequest.Init(id, timeoutMillis, expected);
         return prepare()
-                .compose(ready -> call(coordinatorOf(id), init, TransactionalProducer.class))
-                .compose(producer -> awaitMarkers(id).map(producer));
+                .thenCompose(ready -> call(coordinatorOf(id), init, TransactionalProducer.class))
+                .thenCompose(producer -> awaitMarkers(id).thenApply(done -> producer));
     }
 
     /** Adds participants to the producer's transaction, which begins if necessary. */
-    public Future<Void> join(TransactionalProducer producer, List<Participant> participants) {
-        return Future.all(
-                        TransactionRecord.inParts(participants).stream()
-                                .map(
-                                        part ->
-                                                call(
-                                                        producer,
-                                                        new CoordinatorRequest.Join(
-                                                                producer, part, true),
-                                                        Long.class))
-                                .toList())
-                .mapEmpty();
+    public CompletionStage<Void> join(
+            TransactionalProducer producer, List<Participant> participants) {
+        List<CompletionStage<Long>> joined =
+                TransactionRecord.inParts(participants).stream()
+                        .map(part -> new CoordinatorRequest.Join(producer, part, true))
+                        .map(join -> call(producer, join, Long.class))
+                        .toList();
+        return Stages.allFailFast(joined).thenAccept(numbers -> {});
     }
 
     /** Fails with {@code BAD_REQUEST} if the topic has not joined and may not. */
     @Override
-    public Future<Long> enlist(TransactionalProducer producer, StoredTopic topic, boolean joins) {
+    public CompletionStage<Long> enlist(
+            TransactionalProducer producer, StoredTopic topic, boolean joins) {
         return call(
                 producer,
                 new CoordinatorRequest.Join(producer, List.of(Participant.of(topic)), joins),
@@ -166,7 +160,8 @@ public final class Transactions implements Participants.Coordinators {
      * Ends the transaction and its epoch, and returns the next epoch once the decision is stored.
      * Aborting a committed transaction fails with {@code BAD_REQUEST}.
      */
-    public Future<TransactionalProducer> end(TransactionalProducer producer, boolean commits) {
+    public CompletionStage<TransactionalProducer> end(
+            TransactionalProducer producer, boolean commits) {
         return call(
                 producer,
                 new CoordinatorRequest.End(producer, CoordinatorRequest.ANY, commits),
@@ -177,27 +172,24 @@ public final class Transactions implements Participants.Coordinators {
      * Like {@link #end}, for a producer that keeps its epoch. The transaction is looked up first,
      * so that a delay between two nodes cannot make the request end the next one.
      */
-    public Future<Void> endInSameEpoch(TransactionalProducer producer, boolean commits) {
+    public CompletionStage<Void> endInSameEpoch(TransactionalProducer producer, boolean commits) {
         return call(producer, new CoordinatorRequest.Latest(producer), Long.class)
-                .compose(
-                        number ->
-                                call(
-                                        producer,
-                                        new CoordinatorRequest.End(producer, number, commits),
-                                        TransactionalProducer.class))
-                .mapEmpty();
+                .thenApply(number -> new CoordinatorRequest.End(producer, number, commits))
+                .thenCompose(end -> call(producer, end, TransactionalProducer.class))
+                .thenAccept(next -> {});
     }
 
     /** Completes when the decided transactions of an id have taken effect everywhere. */
-    public Future<Void> awaitMarkers(String id) {
-        return call(coordinatorOf(id), new CoordinatorRequest.Await(id), Boolean.class).mapEmpty();
+    public CompletionStage<Void> awaitMarkers(String id) {
+        return call(coordinatorOf(id), new CoordinatorRequest.Await(id), Boolean.class)
+                .thenAccept(done -> {});
     }
 
     /**
      * Aborts a transaction for an operator, if it is open. Returns its state afterwards, which is
      * {@code EMPTY} if no unfinished transaction has that number.
      */
-    public Future<TransactionReport.State> abort(long number) {
+    public CompletionStage<TransactionReport.State> abort(long number) {
         return orIfUnused(
                 call(
                         coordinatorOf(number),
@@ -207,29 +199,30 @@ public final class Transactions implements Participants.Coordinators {
     }
 
     /** Lists one coordinator's unfinished transactions, and optionally its other ids. */
-    public Future<List<TransactionReport>> list(int coordinator, boolean withIdle) {
+    public CompletionStage<List<TransactionReport>> list(int coordinator, boolean withIdle) {
         return describe(
                 coordinator,
                 new CoordinatorRequest.Describe(null, CoordinatorRequest.ANY, withIdle));
     }
 
     /** Describes an id's unfinished transactions, oldest first, or else the idle id. */
-    public Future<List<TransactionReport>> describe(String id) {
+    public CompletionStage<List<TransactionReport>> describe(String id) {
         return describe(
                 coordinatorOf(id),
                 new CoordinatorRequest.Describe(id, CoordinatorRequest.ANY, true));
     }
 
     /** Describes the unfinished transaction with a positive number, if there is one. */
-    public Future<List<TransactionReport>> describe(long number) {
+    public CompletionStage<List<TransactionReport>> describe(long number) {
         return describe(
                 coordinatorOf(number), new CoordinatorRequest.Describe(null, number, false));
     }
 
-    private Future<List<TransactionReport>> describe(
+    private CompletionStage<List<TransactionReport>> describe(
             int coordinator, CoordinatorRequest.Describe wanted) {
         return orIfUnused(
-                call(coordinator, wanted, TransactionReport[].class).map(Arrays::asList), List::of);
+                call(coordinator, wanted, TransactionReport[].class).thenApply(Arrays::asList),
+                List::of);
     }
 
     /** Lists the unfinished transactions that this node coordinates, without asking any other. */
@@ -239,14 +232,13 @@ public final class Transactions implements Participants.Coordinators {
     }
 
     /** Returns a partition's last stable offset and its open transactions. */
-    public Future<PartitionStatus> status(TopicMetadata partition) {
+    public CompletionStage<PartitionStatus> status(TopicMetadata partition) {
         StoredTopic topic = StoredTopic.of(partition);
         // The leader of a partition without transactions may be too old to know TXSTATE.
         return partition.transactions().isPresent()
-                ? Future.fromCompletionStage(
-                        router.call(topic, new TransactionCommand.Status(topic.name()), STATUS))
-                : Future.fromCompletionStage(plane.offsets(topic))
-                        .map(all -> PartitionStatus.allStable(all.start(), all.end()));
+                ? router.call(topic, new TransactionCommand.Status(topic.name()), STATUS)
+                : plane.offsets(topic)
+                        .thenApply(all -> PartitionStatus.allStable(all.start(), all.end()));
     }
 
     /**
@@ -255,64 +247,58 @@ public final class Transactions implements Participants.Coordinators {
      *
      * @return a mark. If two calls return equal marks, nothing was committed between them
      */
-    public Future<List<Long>> pauseCommits(long owner, int millis) {
+    public CompletionStage<List<Long>> pauseCommits(long owner, int millis) {
         var request = new CoordinatorRequest.Pause(millis, owner);
-        return Future.all(
-                        IntStream.range(0, COORDINATORS)
-                                .mapToObj(index -> orIfUnused(pause(index, request), () -> 0L))
-                                .toList())
-                .map(all -> all.<Long>list());
+        return Stages.allFailFast(
+                IntStream.range(0, COORDINATORS)
+                        .mapToObj(index -> orIfUnused(pause(index, request), () -> 0L))
+                        .toList());
     }
 
-    private Future<Long> pause(int coordinator, CoordinatorRequest.Pause request) {
-        Future<Long> paused = call(coordinator, request, Long.class);
+    private CompletionStage<Long> pause(int coordinator, CoordinatorRequest.Pause request) {
+        CompletionStage<Long> paused = call(coordinator, request, Long.class);
         var await = new CoordinatorRequest.AwaitCommits();
         return request.millis() == 0
                 ? paused
-                : paused.compose(mark -> call(coordinator, await, Boolean.class).map(mark));
+                : paused.thenCompose(
+                        mark -> call(coordinator, await, Boolean.class).thenApply(done -> mark));
     }
 
     /** A coordinator that does not answer is assumed to know its transactions. */
     @Override
-    public Future<List<Long>> unknownAmong(List<Long> transactions) {
-        var replies = new ArrayList<Future<List<Long>>>();
-        transactions.stream()
-                .collect(Collectors.groupingBy(number -> coordinatorOf(number)))
-                .forEach(
-                        (index, numbers) ->
-                                replies.add(
-                                        orIfUnused(
-                                                        call(
-                                                                        index,
-                                                                        new CoordinatorRequest
-                                                                                .Unknown(numbers),
-                                                                        Long[].class)
-                                                                .map(Arrays::asList),
-                                                        () -> numbers)
-                                                .otherwise(List.of())));
-        return Future.all(replies)
-                .map(all -> replies.stream().flatMap(one -> one.result().stream()).toList());
+    public CompletionStage<List<Long>> unknownAmong(List<Long> transactions) {
+        Map<Integer, List<Long>> byCoordinator =
+                transactions.stream().collect(Collectors.groupingBy(Transactions::coordinatorOf));
+        return Stages.each(byCoordinator.entrySet(), own -> unknownAt(own.getKey(), own.getValue()))
+                .thenApply(all -> all.stream().flatMap(List::stream).toList());
+    }
+
+    private CompletionStage<List<Long>> unknownAt(int coordinator, List<Long> numbers) {
+        CompletionStage<Long[]> unknown =
+                call(coordinator, new CoordinatorRequest.Unknown(numbers), Long[].class);
+        return orIfUnused(unknown.thenApply(Arrays::asList), () -> numbers)
+                .exceptionally(failure -> List.of());
     }
 
     /** Answers TXCALL on the leader of a partition of the internal topic. */
-    public Future<Reply> answer(TopicMetadata topic, TransactionCommand.Call call) {
+    public CompletionStage<Reply> answer(TopicMetadata topic, TransactionCommand.Call call) {
         if (topic.kind() != TopicKind.TRANSACTIONS) {
-            return Future.failedFuture(
+            return CompletableFuture.failedStage(
                     new RefusedException(
                             ErrorCode.BAD_REQUEST,
                             "expected a partition of %s, got %s"
                                     .formatted(TopicKind.TRANSACTIONS_TOPIC, topic.name())));
         }
-        return Future.succeededFuture(call.entries().get(0))
-                .compose(
+        return CompletableFuture.completedStage(call.entries().get(0))
+                .thenCompose(
                         json ->
                                 local.answer(
                                         topic,
                                         TransactionJson.decode(json, CoordinatorRequest.class)))
-                .map(value -> TransactionJson.toReply(List.of(value)));
+                .thenApply(value -> TransactionJson.toReply(List.of(value)));
     }
 
-    private <T> Future<T> call(
+    private <T> CompletionStage<T> call(
             TransactionalProducer producer, CoordinatorRequest request, Class<T> type) {
         return orIfUnused(
                 call(coordinatorOf(producer.id()), request, type),
@@ -322,45 +308,39 @@ public final class Transactions implements Participants.Coordinators {
     }
 
     /** A coordinator on this node is asked directly, and the router handles all retries. */
-    private <T> Future<T> call(int coordinator, CoordinatorRequest request, Class<T> type) {
+    private <T> CompletionStage<T> call(
+            int coordinator, CoordinatorRequest request, Class<T> type) {
         String topic = topicOf(coordinator);
+        Function<Throwable, CompletionStage<T>> routeIfMoved =
+                failure ->
+                        Refusals.from(failure).code() == ErrorCode.NO_LEADER
+                                ? route(topic, request, type)
+                                : CompletableFuture.failedStage(failure);
         return local.loaded(topic)
                 .map(
                         here ->
                                 here.answer(request)
-                                        .map(type::cast)
-                                        .recover(
-                                                failure ->
-                                                        Refusals.from(failure).code()
-                                                                        == ErrorCode.NO_LEADER
-                                                                ? route(topic, request, type)
-                                                                : Future.failedFuture(failure)))
+                                        .thenApply(type::cast)
+                                        .exceptionallyCompose(routeIfMoved))
                 .orElseGet(() -> route(topic, request, type));
     }
 
     /** The reply is an array of one value, because a bare number is not a valid reply. */
-    private <T> Future<T> route(String topic, CoordinatorRequest request, Class<T> type) {
-        return Future.fromCompletionStage(
-                        router.call(
-                                new TransactionCommand.Call(
-                                        topic, List.of(TransactionJson.encode(request))),
-                                ReplyCodecs.VERBATIM))
-                .map(
-                        reply ->
-                                type.cast(
-                                        ((Object[])
-                                                        TransactionJson.fromReply(
-                                                                reply, type.arrayType()))
-                                                [0]));
+    private <T> CompletionStage<T> route(String topic, CoordinatorRequest request, Class<T> type) {
+        var call = new TransactionCommand.Call(topic, List.of(TransactionJson.encode(request)));
+        return router.call(call, ReplyCodecs.VERBATIM)
+                .thenApply(reply -> (Object[]) TransactionJson.fromReply(reply, type.arrayType()))
+                .thenApply(values -> type.cast(values[0]));
     }
 
     /** The internal topic does not exist until the first producer needs it. */
-    private static <T> Future<T> orIfUnused(Future<T> reply, Supplier<T> fallback) {
-        return reply.recover(
+    private static <T> CompletionStage<T> orIfUnused(
+            CompletionStage<T> reply, Supplier<T> fallback) {
+        return reply.exceptionallyCompose(
                 failure ->
                         Refusals.from(failure).code() == ErrorCode.NO_TOPIC
-                                ? Future.succeededFuture(fallback.get())
-                                : Future.failedFuture(failure));
+                                ? CompletableFuture.completedStage(fallback.get())
+                                : CompletableFuture.failedStage(failure));
     }
 
     private static <T> ReplyCodec<T> codecOf(Class<T> type) {

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.wait;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.task.Scheduler;
@@ -43,7 +42,6 @@ final class OlderNodeWatches {
         }
         // The workers of a group already pause between two watches.
         return signalsWork(node, place)
-                .toCompletionStage()
                 .thenCompose(
                         does ->
                                 does
@@ -56,19 +54,18 @@ final class OlderNodeWatches {
             return pause();
         }
         return peers.waitAt(node, waitFor(place, WAIT_MILLIS))
-                .andThen(ended -> connections.release())
-                .toCompletionStage()
+                .whenComplete((value, failure) -> connections.release())
                 .exceptionallyCompose(failure -> pause());
     }
 
     /** A coordinator that does so answers a WAIT of no duration with OK, and others with EMPTY. */
-    private Future<Boolean> signalsWork(NodeMetadata node, Item group) {
+    private CompletionStage<Boolean> signalsWork(NodeMetadata node, Item group) {
         Boolean known = signalsWork.get(node);
         if (known != null) {
-            return Future.succeededFuture(known);
+            return CompletableFuture.completedStage(known);
         }
         return peers.askBriefly(node, waitFor(group, 0))
-                .map(
+                .thenApply(
                         reply -> {
                             if (!(reply instanceof Reply.Err)) {
                                 signalsWork.keySet().removeIf(boot -> boot.id() == node.id());

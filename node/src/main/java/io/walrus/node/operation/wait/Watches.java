@@ -290,7 +290,6 @@ public final class Watches {
                 return CompletableFuture.completedStage(true);
             }
             return peers.askNode(node, command)
-                    .toCompletionStage()
                     .thenCompose(
                             reply -> {
                                 if (reply instanceof Reply.Err err

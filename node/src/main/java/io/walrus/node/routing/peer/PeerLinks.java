@@ -2,7 +2,6 @@ package io.walrus.node.routing.peer;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException;
@@ -22,9 +21,12 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -77,15 +79,14 @@ public final class PeerLinks {
     }
 
     /** Sends a request that the other node answers itself or refuses; always completes. */
-    public Future<Reply> ask(NodeMetadata node, Command.OnTopic command) {
+    public CompletionStage<Reply> ask(NodeMetadata node, Command.OnTopic command) {
         return ask(node, command, Lane.of(command));
     }
 
     /** Likewise, where the verb does not determine the lane. */
-    public Future<Reply> ask(NodeMetadata node, Command.OnTopic command, Lane lane) {
+    public CompletionStage<Reply> ask(NodeMetadata node, Command.OnTopic command, Lane lane) {
         forwardedQuestions.increment();
-        return send(pool.forRequests(node, command.topic(), lane), command)
-                .otherwise(PeerLinks::failed);
+        return orError(send(pool.forRequests(node, command.topic(), lane), command));
     }
 
     /**
@@ -93,11 +94,11 @@ public final class PeerLinks {
      * at most, and is not sent while the node has not answered an earlier one. Always completes,
      * with {@code ERR NO_LEADER} if no reply came.
      */
-    public Future<Reply> askBriefly(NodeMetadata node, Command.OnTopic command) {
+    public CompletionStage<Reply> askBriefly(NodeMetadata node, Command.OnTopic command) {
         CircuitBreaker breaker =
                 breakers.computeIfAbsent(Peer.of(node), peer -> new CircuitBreaker());
         if (!breaker.mayAsk()) {
-            return Future.succeededFuture(silent(node));
+            return CompletableFuture.completedStage(silent(node));
         }
         boolean isTrial = breaker.isLate();
         forwardedQuestions.increment();
@@ -106,13 +107,15 @@ public final class PeerLinks {
                         .onSuccess(reply -> breaker.answered())
                         .onComplete(ended -> breaker.ended());
         if (isTrial) {
-            return Future.succeededFuture(silent(node));
+            return CompletableFuture.completedStage(silent(node));
         }
-        return withinBriefTime(answer, breaker).otherwise(failure -> silent(node));
+        return withinBriefTime(answer.toCompletionStage(), breaker)
+                .exceptionally(failure -> silent(node));
     }
 
     /** A refused connection fails at once each time, so only time-outs open the circuit. */
-    private Future<Reply> withinBriefTime(Future<Reply> answer, CircuitBreaker breaker) {
+    private CompletionStage<Reply> withinBriefTime(
+            CompletionStage<Reply> answer, CircuitBreaker breaker) {
         return scheduler.within(
                 requestTimeoutMillis / BRIEF_WAITS_PER_REQUEST,
                 answer,
@@ -123,20 +126,18 @@ public final class PeerLinks {
     }
 
     /** Asks a node for its METRICS; always completes. */
-    public Future<Reply> metrics(NodeMetadata node) {
+    public CompletionStage<Reply> metrics(NodeMetadata node) {
         return askNode(node, new Command.Metrics());
     }
 
     /** Sends a request that is not about a topic; always completes. */
-    public Future<Reply> askNode(NodeMetadata node, Command command) {
-        return pool.forRequests(node, "", Lane.of(command))
-                .send(command)
-                .otherwise(PeerLinks::failed);
+    public CompletionStage<Reply> askNode(NodeMetadata node, Command command) {
+        return orError(pool.forRequests(node, "", Lane.of(command)).send(command));
     }
 
     /** Sends a WAIT to an older node, on a connection of its own; true if there is an entry. */
-    public Future<Boolean> waitAt(NodeMetadata node, Command.Wait wait) {
-        return pool.waitAt(node, wait);
+    public CompletionStage<Boolean> waitAt(NodeMetadata node, Command.Wait wait) {
+        return pool.waitAt(node, wait).toCompletionStage();
     }
 
     private static Reply silent(NodeMetadata node) {
@@ -147,19 +148,23 @@ public final class PeerLinks {
      * Sends entries or a cursor to a replica, in the order of the calls of all threads. Fails if no
      * reply came.
      */
-    public Future<Reply> replicate(NodeMetadata node, Command.OnTopic command) {
+    public CompletionStage<Reply> replicate(NodeMetadata node, Command.OnTopic command) {
         List<Context> known = loops;
+        var reply = new CompletableFuture<Reply>();
         if (known.isEmpty()) {
-            return sendToReplica(node, command);
+            sendToReplica(node, command, reply);
+        } else {
+            known.get(Math.floorMod(command.topic().hashCode(), known.size()))
+                    .runOnContext(turn -> sendToReplica(node, command, reply));
         }
-        Promise<Reply> reply = Promise.promise();
-        known.get(Math.floorMod(command.topic().hashCode(), known.size()))
-                .runOnContext(turn -> sendToReplica(node, command).onComplete(reply));
-        return reply.future();
+        return reply;
     }
 
-    private Future<Reply> sendToReplica(NodeMetadata node, Command.OnTopic command) {
-        return pool.forReplicas(node, command.topic(), true).send(command);
+    private void sendToReplica(
+            NodeMetadata node, Command.OnTopic command, CompletableFuture<Reply> reply) {
+        pool.forReplicas(node, command.topic(), true)
+                .send(command)
+                .onComplete(reply::complete, reply::completeExceptionally);
     }
 
     /**
@@ -171,13 +176,13 @@ public final class PeerLinks {
     }
 
     /** Asks for what a replica has, or has it copied; no entries wait behind that. Likewise. */
-    public Future<Reply> askReplica(NodeMetadata node, Command.OnTopic command) {
-        return send(pool.forReplicas(node, command.topic(), false), command);
+    public CompletionStage<Reply> askReplica(NodeMetadata node, Command.OnTopic command) {
+        return send(pool.forReplicas(node, command.topic(), false), command).toCompletionStage();
     }
 
     /** Like {@link #askReplica}, for several requests with that verb. Requires feature level 7. */
-    public Future<Reply> askReplicas(NodeMetadata node, Verb verb, Command.Bulk requests) {
-        return pool.forReplicas(node, verb.name(), false).send(requests);
+    public CompletionStage<Reply> askReplicas(NodeMetadata node, Verb verb, Command.Bulk requests) {
+        return pool.forReplicas(node, verb.name(), false).send(requests).toCompletionStage();
     }
 
     /** A node of an earlier release does not know the prefix, and gets the request without it. */
@@ -197,9 +202,13 @@ public final class PeerLinks {
      * Appends entries to a segment that another node leads, in order. The node refuses them if
      * another segment is open.
      */
-    public Future<ForwardedAppend> append(
-            NodeMetadata node, SegmentId segment, List<ByteBuffer> payloads, boolean isAtomic) {
-        return forward(
+    public void append(
+            NodeMetadata node,
+            SegmentId segment,
+            List<ByteBuffer> payloads,
+            boolean isAtomic,
+            Consumer<ForwardedAppend> whenDone) {
+        forward(
                 node,
                 segment.topic(),
                 Lane.PARTITION,
@@ -209,7 +218,8 @@ public final class PeerLinks {
                         isAtomic
                                 ? new Command.BatchTo(segment.topic(), segment.number(), entries)
                                 : new Command.AppendTo(
-                                        segment.topic(), segment.number(), entries.get(0)));
+                                        segment.topic(), segment.number(), entries.get(0)),
+                whenDone);
     }
 
     /**
@@ -218,15 +228,16 @@ public final class PeerLinks {
      * @param topicId the only incarnation of the topic that may store them; 0: any
      * @param sequence the first one's number
      */
-    public Future<ForwardedAppend> appendNumbered(
+    public void appendNumbered(
             NodeMetadata node,
             SegmentId segment,
             long topicId,
             long producer,
             long sequence,
             List<ByteBuffer> payloads,
-            boolean isAtomic) {
-        return forward(
+            boolean isAtomic,
+            Consumer<ForwardedAppend> whenDone) {
+        forward(
                 node,
                 segment.topic(),
                 Lane.PARTITION,
@@ -241,7 +252,8 @@ public final class PeerLinks {
                                     sequence + ahead,
                                     entries);
                     return topicId == 0 ? append : new PinnedCommand(topicId, 0, append);
-                });
+                },
+                whenDone);
     }
 
     /**
@@ -250,7 +262,7 @@ public final class PeerLinks {
      * @param producer the id of the producer that numbers them, or 0 if they have no numbers
      * @param origin tells the leader which rules apply to the numbers; 0 for those of APPENDR
      */
-    public Future<ForwardedAppend> appendRecords(
+    public void appendRecords(
             NodeMetadata node,
             SegmentId segment,
             long topicId,
@@ -258,8 +270,9 @@ public final class PeerLinks {
             long sequence,
             int origin,
             List<ByteBuffer> records,
-            boolean isAtomic) {
-        return forward(
+            boolean isAtomic,
+            Consumer<ForwardedAppend> whenDone) {
+        forward(
                 node,
                 segment.topic(),
                 Lane.PARTITION,
@@ -274,7 +287,8 @@ public final class PeerLinks {
                                         segment.number(),
                                         producer,
                                         producer == 0 ? 0 : sequence + ahead,
-                                        entries)));
+                                        entries)),
+                whenDone);
     }
 
     /** The maximum total size of the records of a batch that can be forwarded and replicated. */
@@ -290,18 +304,25 @@ public final class PeerLinks {
         Command.OnTopic of(int ahead, List<Buffer> entries);
     }
 
-    /** An atomic append is one request; otherwise each entry has its own. */
-    public Future<ForwardedAppend> forward(
+    /**
+     * An atomic append is one request; otherwise each entry has its own.
+     *
+     * @param whenDone is a callback because the caller holds a lock, under which a stage would
+     *     deliver an early reply
+     */
+    public void forward(
             NodeMetadata node,
             String topic,
             Lane lane,
             List<ByteBuffer> payloads,
             boolean isAtomic,
-            Wording wording) {
+            Wording wording,
+            Consumer<ForwardedAppend> whenDone) {
         forwardedEntries.add(payloads.size());
         var entries = new ArrayList<Buffer>(payloads.size());
         payloads.forEach(payload -> entries.add(buffer(payload)));
-        return pool.inOrder(node, topic, lane, client -> send(client, entries, isAtomic, wording));
+        pool.inOrder(node, topic, lane, client -> send(client, entries, isAtomic, wording))
+                .onSuccess(whenDone::accept);
     }
 
     private static Future<ForwardedAppend> send(
@@ -329,6 +350,12 @@ public final class PeerLinks {
         var bytes = new byte[payload.remaining()];
         payload.duplicate().get(bytes);
         return Buffer.buffer(bytes);
+    }
+
+    private static CompletionStage<Reply> orError(Future<Reply> sent) {
+        var result = new CompletableFuture<Reply>();
+        sent.onComplete(result::complete, failure -> result.complete(failed(failure)));
+        return result;
     }
 
     private static Reply failed(Throwable failure) {

@@ -1,12 +1,10 @@
 package io.walrus.node.segment.replica;
 
-import io.vertx.core.AsyncResult;
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.BulkFormat;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.MalformedReplyException;
@@ -18,6 +16,8 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * Combines the FENCE, COPY and small RAW requests to one node into BULK requests, at feature level
@@ -38,10 +38,10 @@ final class BulkSender implements ReplicaLinks.Sender {
     /** Sends a BULK whose requests all have that verb; fails if no reply came. */
     @FunctionalInterface
     interface Transport {
-        Future<Reply> send(NodeMetadata node, Verb verb, Command.Bulk requests);
+        CompletionStage<Reply> send(NodeMetadata node, Verb verb, Command.Bulk requests);
     }
 
-    private record Call(Command.OnTopic request, Promise<Reply> reply) {}
+    private record Call(Command.OnTopic request, CompletableFuture<Reply> reply) {}
 
     /** A node that restarts or moves gets new queues. */
     private record Destination(NodeMetadata node, Verb verb) {}
@@ -71,23 +71,23 @@ final class BulkSender implements ReplicaLinks.Sender {
     }
 
     @Override
-    public Future<Reply> send(NodeMetadata node, Command.OnTopic command) {
+    public CompletionStage<Reply> send(NodeMetadata node, Command.OnTopic command) {
         if (metadata.view().featureLevel() < FeatureLevel.BATCHES || !isSmall(command)) {
             return single.send(node, command);
         }
         var to = new Destination(node, command.verb());
-        var call = new Call(command, Promise.promise());
+        var call = new Call(command, new CompletableFuture<>());
         Backlog backlog;
         synchronized (this) {
             backlog = backlogs.computeIfAbsent(to, first -> new Backlog());
             if (backlog.inFlight == IN_FLIGHT_MAX) {
                 backlog.calls.add(call);
-                return call.reply().future();
+                return call.reply();
             }
             backlog.inFlight++;
         }
         transmit(to, backlog, List.of(call));
-        return call.reply().future();
+        return call.reply();
     }
 
     private static boolean isSmall(Command.OnTopic command) {
@@ -97,35 +97,40 @@ final class BulkSender implements ReplicaLinks.Sender {
     }
 
     private void transmit(Destination to, Backlog backlog, List<Call> calls) {
-        Future<Reply> answer =
+        CompletionStage<Reply> answer =
                 calls.size() == 1
                         ? single.send(to.node(), calls.get(0).request())
                         : transport.send(
                                 to.node(),
                                 to.verb(),
                                 BulkFormat.of(calls.stream().map(Call::request).toList()));
-        answer.onComplete(ended -> ended(to, backlog, calls, ended));
+        Stages.onComplete(
+                answer,
+                reply -> answered(to, backlog, calls, reply),
+                failure -> unanswered(to, backlog, calls, failure));
     }
 
-    /** If the node did not answer, the queued requests fail too instead of timing out in turn. */
-    private void ended(
-            Destination to, Backlog backlog, List<Call> calls, AsyncResult<Reply> answer) {
-        List<Call> next;
-        synchronized (this) {
-            next = backlog.take(answer.failed() ? Integer.MAX_VALUE : REQUESTS_MAX);
-            if ((answer.failed() || next.isEmpty()) && --backlog.inFlight == 0) {
-                backlogs.remove(to);
-            }
-        }
-        if (answer.failed()) {
-            calls.forEach(call -> call.reply().fail(answer.cause()));
-            next.forEach(call -> call.reply().fail(answer.cause()));
-            return;
-        }
+    private void answered(Destination to, Backlog backlog, List<Call> calls, Reply reply) {
+        List<Call> next = takeNext(to, backlog, false);
         if (!next.isEmpty()) {
             transmit(to, backlog, next);
         }
-        distribute(to, calls, answer.result());
+        distribute(to, calls, reply);
+    }
+
+    /** The queued requests fail too, instead of timing out in turn. */
+    private void unanswered(Destination to, Backlog backlog, List<Call> calls, Throwable failure) {
+        List<Call> queued = takeNext(to, backlog, true);
+        calls.forEach(call -> call.reply().completeExceptionally(failure));
+        queued.forEach(call -> call.reply().completeExceptionally(failure));
+    }
+
+    private synchronized List<Call> takeNext(Destination to, Backlog backlog, boolean hasFailed) {
+        List<Call> next = backlog.take(hasFailed ? Integer.MAX_VALUE : REQUESTS_MAX);
+        if ((hasFailed || next.isEmpty()) && --backlog.inFlight == 0) {
+            backlogs.remove(to);
+        }
+        return next;
     }
 
     private void distribute(Destination to, List<Call> calls, Reply reply) {
@@ -137,20 +142,21 @@ final class BulkSender implements ReplicaLinks.Sender {
             }
         } else {
             String why = "expected %d replies to BULK, got %s".formatted(calls.size(), reply);
-            calls.forEach(call -> call.reply().fail(why));
+            calls.forEach(
+                    call -> call.reply().completeExceptionally(new IllegalStateException(why)));
         }
     }
 
     private void complete(Destination to, Call call, Buffer entry) {
-        Future<Reply> reply;
+        CompletionStage<Reply> reply;
         try {
             reply =
                     BulkFormat.replyIn(entry, to.verb())
-                            .map(Future::succeededFuture)
+                            .map(CompletableFuture::completedStage)
                             .orElseGet(() -> single.send(to.node(), call.request()));
         } catch (MalformedReplyException malformed) {
-            reply = Future.failedFuture(malformed);
+            reply = CompletableFuture.failedStage(malformed);
         }
-        reply.onComplete(call.reply());
+        Stages.relay(reply, call.reply());
     }
 }

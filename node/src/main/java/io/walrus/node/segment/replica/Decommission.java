@@ -8,6 +8,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Stages;
 import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -65,8 +66,7 @@ final class Decommission {
         }
         return copies.isEmpty()
                 ? CompletableFuture.completedStage(null)
-                : CompletableFuture.allOf(copies.toArray(CompletableFuture[]::new))
-                        .thenCompose(copied -> copyNext());
+                : Stages.all(copies).thenCompose(copied -> copyNext());
     }
 
     private boolean isDue(ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment) {

@@ -8,6 +8,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GenerationCommand;
@@ -129,10 +130,7 @@ final class PieceReader {
      */
     CompletionStage<Void> checkEnds(StoredSegment segment, long count, List<Integer> nodes) {
         long at = segment.generation() == 0 ? count - 1 : 0;
-        return CompletableFuture.allOf(
-                nodes.stream()
-                        .map(node -> piece(segment, at, count, node).toCompletableFuture())
-                        .toArray(CompletableFuture[]::new));
+        return Stages.each(nodes, node -> piece(segment, at, count, node)).thenAccept(pieces -> {});
     }
 
     private CompletionStage<Piece> piece(StoredSegment segment, long first, long count, int node) {

@@ -14,6 +14,7 @@ import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stages;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -282,11 +283,7 @@ public final class Rebalancer {
     }
 
     private CompletionStage<?> handOver(List<Handover> handovers) {
-        return CompletableFuture.allOf(
-                handovers.stream()
-                        .limit(HANDOVERS_MAX)
-                        .map(one -> handOver(one).toCompletableFuture())
-                        .toArray(CompletableFuture[]::new));
+        return Stages.each(handovers.stream().limit(HANDOVERS_MAX).toList(), one -> handOver(one));
     }
 
     /** Rollover logs and retries its own failures. */

@@ -1,8 +1,5 @@
 package io.walrus.node.segment.replica;
 
-import io.vertx.core.AsyncResult;
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
@@ -15,7 +12,9 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Failures;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PinnedCommand;
@@ -36,7 +35,7 @@ final class ReplicaLinks {
 
     /** Sends a request to another node; fails if no reply came. */
     interface Sender {
-        Future<Reply> send(NodeMetadata node, Command.OnTopic command);
+        CompletionStage<Reply> send(NodeMetadata node, Command.OnTopic command);
     }
 
     private final int self;
@@ -78,10 +77,10 @@ final class ReplicaLinks {
      * Entries and cursors, in the order of the calls; fails if no reply came. Their epoch
      * identifies the topic, because epochs keep rising when a topic is deleted and created again.
      */
-    Future<Reply> replicate(int node, Command.OnTopic command) {
+    CompletionStage<Reply> replicate(int node, Command.OnTopic command) {
         AtomicInteger count = outageQueue(node).writesInFlight;
         count.incrementAndGet();
-        return to(node, command, ordered).andThen(ended -> count.decrementAndGet());
+        return to(node, command, ordered).whenComplete((value, failure) -> count.decrementAndGet());
     }
 
     /**
@@ -90,13 +89,13 @@ final class ReplicaLinks {
      */
     CompletionStage<Reply> ask(int node, StoredSegment segment, Command.OnTopic command) {
         var pinned = new PinnedCommand(segment.topic().id(), 0, command);
-        Promise<Reply> answer = Promise.promise();
+        CompletableFuture<Reply> answer = new CompletableFuture<>();
         if (node == self) {
-            here.accept(pinned, answer::tryComplete);
+            here.accept(pinned, answer::complete);
         } else {
-            to(node, pinned, unordered).onComplete(answer);
+            Stages.relay(to(node, pinned, unordered), answer);
         }
-        return unlessRefused(node, answer.future());
+        return unlessRefused(node, answer);
     }
 
     /** Like {@link #ask}, for FENCE. */
@@ -141,22 +140,19 @@ final class ReplicaLinks {
     }
 
     /** Turns an error, or a missing reply, into a {@link RefusedException} that names the node. */
-    static CompletionStage<Reply> unlessRefused(int node, Future<Reply> answer) {
+    static CompletionStage<Reply> unlessRefused(int node, CompletionStage<Reply> answer) {
         var result = new CompletableFuture<Reply>();
-        answer.onComplete(
-                ended -> {
-                    if (ended.failed()) {
-                        result.completeExceptionally(new NoReplyException(node, ended.cause()));
-                    } else if (ended.result() instanceof Reply.Err err) {
-                        result.completeExceptionally(
-                                new RefusedException(err)
-                                        .withMessage(
-                                                "node %d answered: %s"
-                                                        .formatted(node, err.message())));
+        Stages.onComplete(
+                answer,
+                reply -> {
+                    if (reply instanceof Reply.Err err) {
+                        String why = "node %d answered: %s".formatted(node, err.message());
+                        result.completeExceptionally(new RefusedException(err).withMessage(why));
                     } else {
-                        result.complete(ended.result());
+                        result.complete(reply);
                     }
-                });
+                },
+                failure -> result.completeExceptionally(new NoReplyException(node, failure)));
         return result;
     }
 
@@ -172,20 +168,22 @@ final class ReplicaLinks {
                 || failure.getCause() instanceof NoReplyException;
     }
 
-    private Future<Reply> to(int node, Command.OnTopic command, Sender sender) {
+    private CompletionStage<Reply> to(int node, Command.OnTopic command, Sender sender) {
         Optional<NodeMetadata> member = metadata.view().node(node);
-        Future<Reply> sent =
+        CompletionStage<Reply> sent =
                 member.isPresent()
                         ? sender.send(member.get(), command)
-                        : Future.failedFuture("the node is not a member of the cluster");
-        return sent.andThen(answer -> note(node, answer));
+                        : CompletableFuture.failedStage(
+                                new IllegalStateException(
+                                        "the node is not a member of the cluster"));
+        return sent.whenComplete((reply, failure) -> note(node, failure));
     }
 
-    private void note(int node, AsyncResult<Reply> answer) {
-        if (answer.succeeded()) {
+    private void note(int node, Throwable failure) {
+        if (failure == null) {
             outageQueue(node).answered();
         } else {
-            Throwable cause = answer.cause();
+            Throwable cause = Failures.causeOf(failure);
             outageQueue(node)
                     .unanswered(
                             new NoReplyException(node, cause), String.valueOf(cause.getMessage()));

@@ -1,7 +1,5 @@
 package io.walrus.node.segment.replica;
 
-import io.vertx.core.AsyncResult;
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
@@ -9,6 +7,7 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -41,7 +40,7 @@ final class ReplicaSender {
     /** The other end, and the leader's log. */
     interface Line {
         /** Completes with the number of entries that the replica has stored in a row. */
-        Future<Reply> send(long offset, List<Buffer> entries);
+        CompletionStage<Reply> send(long offset, List<Buffer> entries);
 
         /** Whole writes from an offset on; none if they are not synced yet. */
         CompletionStage<List<Buffer>> read(long offset, int bytesMax);
@@ -140,11 +139,12 @@ final class ReplicaSender {
         int now = attempt;
         next = to;
         inFlightBytes += bytes;
-        Future<Reply> answer = line.send(offset, entries);
+        CompletionStage<Reply> answer = line.send(offset, entries);
         Reservation reserved = budget.newReservation();
         reserved.add(bytes);
-        answer.onComplete(
-                result -> {
+        Stages.onComplete(
+                answer,
+                (result, failure) -> {
                     reserved.close();
                     answered(now, offset, to, bytes, result);
                 });
@@ -155,8 +155,8 @@ final class ReplicaSender {
      * own, and only if all earlier ones are confirmed. Whatever else it holds may come from another
      * run of this node.
      */
-    private void answered(int sentAt, long from, long to, long bytes, AsyncResult<Reply> result) {
-        long has = result.result() instanceof Reply.Place place ? place.offset() : -1;
+    private void answered(int sentAt, long from, long to, long bytes, Reply result) {
+        long has = result instanceof Reply.Place place ? place.offset() : -1;
         boolean isConfirmed;
         boolean isOpen;
         synchronized (this) {
@@ -180,7 +180,7 @@ final class ReplicaSender {
         if (isConfirmed) {
             log.succeeded();
             stored.accept(to);
-        } else if (isOpen && result.result() instanceof Reply.Err err) {
+        } else if (isOpen && result instanceof Reply.Err err) {
             log.failed(err.message());
         }
         catchUp();

@@ -1,6 +1,5 @@
 package io.walrus.node.segment.replica;
 
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Replica;
@@ -197,7 +196,7 @@ final class ReplicaSet implements ReplicaFeed {
         }
 
         @Override
-        public Future<Reply> send(long offset, List<Buffer> entries) {
+        public CompletionStage<Reply> send(long offset, List<Buffer> entries) {
             return links.replicate(
                     node,
                     new Command.Store(

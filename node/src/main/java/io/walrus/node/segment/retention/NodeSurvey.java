@@ -9,6 +9,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.Reply;
 import java.util.Map;
@@ -229,12 +230,12 @@ public final class NodeSurvey {
                 others.remove(id);
             } else if (asking.add(id)) {
                 long sentMillis = clock.monotonicMillis();
-                peers.metrics(node)
-                        .onComplete(
-                                reply -> {
-                                    asking.remove(id);
-                                    record(id, sentMillis, reply.result());
-                                });
+                Stages.onSuccess(
+                        peers.metrics(node),
+                        reply -> {
+                            asking.remove(id);
+                            record(id, sentMillis, reply);
+                        });
             }
         }
     }

@@ -13,6 +13,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.Usage;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
@@ -159,7 +160,7 @@ public final class TopicSizes {
     private CompletionStage<List<JsonObject>> askHolders(
             TopicMetadata topic, Predicate<SegmentMetadata> isWanted) {
         ClusterMetadata view = metadata.view();
-        List<CompletableFuture<JsonObject>> answers =
+        return Stages.all(
                 topic.segments().stream()
                         .filter(isWanted)
                         .flatMap(segment -> segment.holders(view).stream())
@@ -167,18 +168,18 @@ public final class TopicSizes {
                         .distinct()
                         .sorted()
                         .flatMap(id -> view.node(id).stream())
-                        .map(node -> ask(node, topic).toCompletableFuture())
-                        .toList();
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(all -> answers.stream().map(CompletableFuture::join).toList());
+                        .map(node -> ask(node, topic))
+                        .toList());
     }
 
     private CompletionStage<JsonObject> ask(NodeMetadata node, TopicMetadata topic) {
         return peers.askBriefly(
                         node, new PinnedCommand(topic.id(), 0, new Command.Sizes(topic.name())))
-                .map(reply -> new JsonObject(reply instanceof Reply.Json json ? json.text() : "{}"))
-                .otherwise(noAnswer -> new JsonObject())
-                .toCompletionStage();
+                .thenApply(
+                        reply ->
+                                new JsonObject(
+                                        reply instanceof Reply.Json json ? json.text() : "{}"))
+                .exceptionally(noAnswer -> new JsonObject());
     }
 
     /** A node of an earlier release also reports its partial copies, which are left out. */

@@ -2,7 +2,6 @@ package io.walrus.node.adapter.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import io.walrus.metadata.CursorPosition;
@@ -69,8 +68,6 @@ final class BrowseTest {
                         type.getClassLoader(),
                         new Class<?>[] {type},
                         (proxy, method, arguments) ->
-                                method.getReturnType() == Future.class
-                                        ? Future.succeededFuture(result.get())
-                                        : CompletableFuture.completedStage(result.get())));
+                                CompletableFuture.completedStage(result.get())));
     }
 }

@@ -2,7 +2,6 @@ package io.walrus.node.observe.page;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -29,9 +28,11 @@ class HttpReportsTest {
                             status,
                             List::of,
                             () -> CompletableFuture.completedStage(List.of()),
-                            partition -> Future.failedFuture("not asked"),
+                            partition ->
+                                    CompletableFuture.failedStage(
+                                            new IllegalStateException("not asked")),
                             (partition, entries, offset) ->
-                                    Future.succeededFuture(entries.lagAt(offset))),
+                                    CompletableFuture.completedStage(entries.lagAt(offset))),
                     () -> 0);
 
     @Test

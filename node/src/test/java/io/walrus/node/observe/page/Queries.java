@@ -1,10 +1,11 @@
 package io.walrus.node.observe.page;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.observe.health.FakeNodeStatus;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.plane.DataPlane;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** Creates the queries of console pages for tests in other packages. */
 public final class Queries {
@@ -16,17 +17,17 @@ public final class Queries {
         var source =
                 new ClusterQuery.Source() {
                     @Override
-                    public Future<DataPlane> plane() {
-                        return Future.succeededFuture(plane);
+                    public CompletionStage<DataPlane> plane() {
+                        return CompletableFuture.completedStage(plane);
                     }
 
                     @Override
-                    public Future<Transactions> transactions() {
+                    public CompletionStage<Transactions> transactions() {
                         throw new UnsupportedOperationException();
                     }
 
                     @Override
-                    public Future<NodeLoad> loadOf(NodeMetadata node) {
+                    public CompletionStage<NodeLoad> loadOf(NodeMetadata node) {
                         throw new UnsupportedOperationException();
                     }
                 };

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -45,9 +44,11 @@ class ReplicaReportsTest {
                             status,
                             List::of,
                             () -> CompletableFuture.completedStage(List.of()),
-                            partition -> Future.failedFuture("not asked"),
+                            partition ->
+                                    CompletableFuture.failedStage(
+                                            new IllegalStateException("not asked")),
                             (partition, entries, offset) ->
-                                    Future.succeededFuture(entries.lagAt(offset))),
+                                    CompletableFuture.completedStage(entries.lagAt(offset))),
                     () -> 0);
     private final NodeReports reports =
             new NodeReports(

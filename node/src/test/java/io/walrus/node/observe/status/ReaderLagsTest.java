@@ -2,8 +2,6 @@ package io.walrus.node.observe.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
@@ -48,13 +46,14 @@ final class ReaderLagsTest {
                         asked.add(partition.name());
                         return switch (partition.name()) {
                             case "leaderless@1" ->
-                                    Future.failedFuture(Reason.NOT_LEADER.refusal("try again"));
-                            case "silent" -> Promise.<OffsetRange>promise().future();
-                            default -> Future.succeededFuture(new OffsetRange(0, 100));
+                                    CompletableFuture.failedStage(
+                                            Reason.NOT_LEADER.refusal("try again"));
+                            case "silent" -> new CompletableFuture<OffsetRange>();
+                            default -> CompletableFuture.completedStage(new OffsetRange(0, 100));
                         };
                     },
                     (partition, entries, offset) ->
-                            Future.succeededFuture(
+                            CompletableFuture.completedStage(
                                     partition.name().equals("holes") ? 7 : entries.lagAt(offset)));
 
     @BeforeEach

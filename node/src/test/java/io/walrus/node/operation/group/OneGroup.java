@@ -1,6 +1,5 @@
 package io.walrus.node.operation.group;
 
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.KeyedEntry;
@@ -86,7 +85,7 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
     final Map<Command, CompletableFuture<Reply>> waits = new HashMap<>();
 
     /** Completes when the coordinator of transactions replies. */
-    Future<Void> enlisted = Future.succeededFuture();
+    CompletionStage<Void> enlisted = CompletableFuture.completedStage(null);
 
     List<Long> orphans = List.of();
     String slowTopic = "";
@@ -360,28 +359,30 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
 
     /** A transaction's number is its producer's epoch. */
     @Override
-    public Future<Long> enlist(TransactionalProducer producer, StoredTopic topic, boolean joins) {
-        return enlisted.map((long) producer.epoch());
+    public CompletionStage<Long> enlist(
+            TransactionalProducer producer, StoredTopic topic, boolean joins) {
+        return enlisted.thenApply(done -> (long) producer.epoch());
     }
 
     @Override
-    public Future<List<Long>> unknownAmong(List<Long> transactions) {
-        return Future.succeededFuture(orphans);
+    public CompletionStage<List<Long>> unknownAmong(List<Long> transactions) {
+        return CompletableFuture.completedStage(orphans);
     }
 
     @Override
-    public Future<Void> register(String topic) {
+    public CompletionStage<Void> register(String topic) {
         create(topic);
-        return Future.succeededFuture();
+        return CompletableFuture.completedStage(null);
     }
 
     @Override
-    public Future<GroupReport> report(StoredTopic partition, String group) {
+    public CompletionStage<GroupReport> report(StoredTopic partition, String group) {
         throw new AssertionError("a topic with one partition has no other one to ask");
     }
 
     @Override
-    public Future<Boolean> awaitEntry(StoredTopic partition, CursorPosition place, int millisMax) {
+    public CompletionStage<Boolean> awaitEntry(
+            StoredTopic partition, CursorPosition place, int millisMax) {
         var reply = new CompletableFuture<Reply>();
         waits.put(
                 new PinnedCommand(
@@ -390,7 +391,7 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
                         new Command.Wait(
                                 partition.name(), place.segment(), place.offset(), millisMax)),
                 reply);
-        return Future.fromCompletionStage(reply).map(true);
+        return reply.thenApply(done -> true);
     }
 
     @Override

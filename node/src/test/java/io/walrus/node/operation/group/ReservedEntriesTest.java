@@ -2,7 +2,6 @@ package io.walrus.node.operation.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.Promise;
 import io.walrus.node.storage.producer.InTransaction.Marker;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -117,11 +116,11 @@ final class ReservedEntriesTest {
 
     @Test
     void requestThatItsMarkerOvertakesReservesNothing() {
-        Promise<Void> enlisted = Promise.promise();
-        node.enlisted = enlisted.future();
+        CompletableFuture<Void> enlisted = new CompletableFuture<>();
+        node.enlisted = enlisted;
         CompletableFuture<Reply> reply = node.send(request(1, takeOne(0)));
         end(1, false);
-        enlisted.complete();
+        enlisted.complete(null);
         assertRefused(reply.join(), ErrorCode.NO_LEADER);
         node.expire();
         assertThat(node.take(1)).hasSize(1);

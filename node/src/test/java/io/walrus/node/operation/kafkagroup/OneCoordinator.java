@@ -1,6 +1,5 @@
 package io.walrus.node.operation.kafkagroup;
 
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
@@ -185,13 +184,14 @@ public final class OneCoordinator implements CoordinatorNode, Participants.Coord
 
     /** A transaction has the number of its producer. */
     @Override
-    public Future<Long> enlist(TransactionalProducer producer, StoredTopic topic, boolean joins) {
-        return Future.succeededFuture(producer.producerId());
+    public CompletionStage<Long> enlist(
+            TransactionalProducer producer, StoredTopic topic, boolean joins) {
+        return CompletableFuture.completedStage(producer.producerId());
     }
 
     @Override
-    public Future<List<Long>> unknownAmong(List<Long> transactions) {
-        return Future.succeededFuture(List.of());
+    public CompletionStage<List<Long>> unknownAmong(List<Long> transactions) {
+        return CompletableFuture.completedStage(List.of());
     }
 
     /** Delivers a marker to a partition of the offsets topic. */

@@ -45,9 +45,9 @@ class TopicChangesTest {
     private List<Integer> leadersOf(int topics) {
         for (int i = 0; i < topics; i++) {
             changes.register("topic-" + metadata.proposed().size())
-                    .map(Reply.ok())
-                    .otherwise(Refusals::of)
-                    .onSuccess(replies::add);
+                    .thenApply(done -> Reply.ok())
+                    .exceptionally(Refusals::of)
+                    .thenAccept(replies::add);
         }
         return metadata.proposed().stream()
                 .map(command -> ((CreateTopic) command).placement().leader())

@@ -26,6 +26,7 @@ import io.walrus.protocol.RequestParser;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -78,7 +79,7 @@ class PeerLinksTest {
 
     @Test
     void aForwardedBatchNamesItsSegment() throws Exception {
-        ForwardedAppend done = await(links.append(peer(), SEGMENT, bytes("a", "b"), true));
+        ForwardedAppend done = await(append(peer(), bytes("a", "b"), true));
         assertThat(seen)
                 .contains(
                         new Command.BatchTo(
@@ -89,18 +90,16 @@ class PeerLinksTest {
 
     @Test
     void aForwardedEntryNamesItsSegment() throws Exception {
-        await(links.append(peer(), SEGMENT, bytes("a"), false));
+        await(append(peer(), bytes("a"), false));
         assertThat(seen).contains(new Command.AppendTo("events", 7, Buffer.buffer("a")));
     }
 
     @Test
     void aRefusedBatchMayBeRoutedAgainAndOneOfUnknownOutcomeMayNot() throws Exception {
         answer = request -> new Reply.Err(ErrorCode.NO_LEADER, "segment 8 is open here");
-        assertThat(await(links.append(peer(), SEGMENT, bytes("a", "b"), true)).remaining())
-                .isEqualTo(2);
+        assertThat(await(append(peer(), bytes("a", "b"), true)).remaining()).isEqualTo(2);
         answer = request -> new Reply.Err(ErrorCode.UNKNOWN, "the lease ran out");
-        assertThat(await(links.append(peer(), SEGMENT, bytes("a", "b"), true)).remaining())
-                .isZero();
+        assertThat(await(append(peer(), bytes("a", "b"), true)).remaining()).isZero();
     }
 
     @Test
@@ -110,9 +109,7 @@ class PeerLinksTest {
         answer = request -> Reply.empty();
         holdsBack = true;
         assertThat(await(hasty.askBriefly(peer, read))).isEqualTo(silent());
-        Future<Reply> second = hasty.askBriefly(peer, read);
-        assertThat(second.succeeded()).isTrue();
-        assertThat(second.result()).isEqualTo(silent());
+        assertThat(hasty.askBriefly(peer, read)).isCompletedWithValue(silent());
 
         letGo();
         org.awaitility.Awaitility.await()
@@ -129,7 +126,7 @@ class PeerLinksTest {
                             on(
                                     loop,
                                     () ->
-                                            links.append(peer, SEGMENT, bytes("a"), false)
+                                            append(peer, bytes("a"), false)
                                                     .map(done -> Thread.currentThread())));
             assertThat(answered).isSameAs(thread);
         }
@@ -141,16 +138,16 @@ class PeerLinksTest {
         NodeMetadata peer = peer();
         List<Context> loops = twoLoops();
         holdsBack = true;
-        var first = on(loops.get(0), () -> links.append(peer, SEGMENT, bytes("a"), false));
+        var first = on(loops.get(0), () -> append(peer, bytes("a"), false));
         org.awaitility.Awaitility.await().until(() -> seen.size() == 1);
-        var second = on(loops.get(1), () -> links.append(peer, SEGMENT, bytes("b"), false));
+        var second = on(loops.get(1), () -> append(peer, bytes("b"), false));
         org.awaitility.Awaitility.await().until(() -> seen.size() == 2);
         assertThat(ways.get(1)).isSameAs(ways.get(0));
 
         letGo();
         await(first);
         await(second);
-        await(on(loops.get(1), () -> links.append(peer, SEGMENT, bytes("c"), false)));
+        await(on(loops.get(1), () -> append(peer, bytes("c"), false)));
         assertThat(ways.get(2)).isNotSameAs(ways.get(0));
     }
 
@@ -158,17 +155,17 @@ class PeerLinksTest {
     void noAppendOvertakesThoseUnderWayOverAConnectionWithNewCertificates() throws Exception {
         NodeMetadata peer = peer();
         holdsBack = true;
-        Future<ForwardedAppend> first = links.append(peer, SEGMENT, bytes("a"), false);
+        Future<ForwardedAppend> first = append(peer, bytes("a"), false);
         org.awaitility.Awaitility.await().until(() -> seen.size() == 1);
 
         links.reconnect();
-        Future<ForwardedAppend> second = links.append(peer, SEGMENT, bytes("b"), false);
+        Future<ForwardedAppend> second = append(peer, bytes("b"), false);
         assertThat(second.succeeded()).isTrue();
         assertThat(second.result().remaining()).isEqualTo(1);
 
         letGo();
         assertThat(await(first).remaining()).isZero();
-        assertThat(await(links.append(peer, SEGMENT, bytes("b"), false)).remaining()).isZero();
+        assertThat(await(append(peer, bytes("b"), false)).remaining()).isZero();
         assertThat(ways.get(1)).isNotSameAs(ways.get(0));
     }
 
@@ -178,9 +175,9 @@ class PeerLinksTest {
         holdsBack = true;
         List<Future<ForwardedAppend>> taken = new ArrayList<>();
         while (taken.size() < PeerPool.IN_FLIGHT_MAX) {
-            taken.add(links.append(peer, SEGMENT, bytes("a"), false));
+            taken.add(append(peer, bytes("a"), false));
         }
-        Future<ForwardedAppend> refused = links.append(peer, SEGMENT, bytes("b"), false);
+        Future<ForwardedAppend> refused = append(peer, bytes("b"), false);
         assertThat(refused.succeeded()).isTrue();
         assertThat(refused.result().remaining()).isEqualTo(1);
         assertThat(refused.result().why()).contains("are already pending");
@@ -198,9 +195,9 @@ class PeerLinksTest {
     void whoHasLeftIsDisconnectedAfterWhatIsUnderWayAndTheOthersAreNot() throws Exception {
         NodeMetadata stays = peer();
         NodeMetadata leaves = peer();
-        await(links.append(stays, SEGMENT, bytes("a"), false));
+        await(append(stays, bytes("a"), false));
         holdsBack = true;
-        Future<ForwardedAppend> underWay = links.append(leaves, SEGMENT, bytes("b"), false);
+        Future<ForwardedAppend> underWay = append(leaves, bytes("b"), false);
         org.awaitility.Awaitility.await().until(() -> seen.size() == 2);
 
         links.keepOnly(List.of(stays));
@@ -208,7 +205,7 @@ class PeerLinksTest {
         assertThat(await(underWay).remaining()).isZero();
         org.awaitility.Awaitility.await().until(() -> gone.contains(ways.get(1)));
 
-        await(links.append(stays, SEGMENT, bytes("c"), false));
+        await(append(stays, bytes("c"), false));
         assertThat(ways.get(2)).isSameAs(ways.get(0));
     }
 
@@ -251,7 +248,7 @@ class PeerLinksTest {
     @Test
     void earlierReleaseIsVerifiedByItsNodeAlone() throws Exception {
         hello = "{\"node\":2}";
-        assertThat(await(links.append(peer(), SEGMENT, bytes("a"), false)).remaining()).isZero();
+        assertThat(await(append(peer(), bytes("a"), false)).remaining()).isZero();
     }
 
     @Test
@@ -278,7 +275,7 @@ class PeerLinksTest {
     @Test
     void nodeThatTakesOverAnAddressDoesNotInheritItsConnection() throws Exception {
         NodeMetadata peer = peer();
-        await(links.append(peer, SEGMENT, bytes("a"), false));
+        await(append(peer, bytes("a"), false));
         seen.clear();
 
         assertNotSent(
@@ -287,7 +284,7 @@ class PeerLinksTest {
     }
 
     private void assertNotSent(NodeMetadata peer, String why) throws Exception {
-        ForwardedAppend refused = await(links.append(peer, SEGMENT, bytes("a"), false));
+        ForwardedAppend refused = await(append(peer, bytes("a"), false));
 
         assertThat(refused.remaining()).isEqualTo(1);
         assertThat(refused.why()).contains(why);
@@ -379,7 +376,18 @@ class PeerLinksTest {
         return List.of(payloads).stream().map(p -> ByteBuffer.wrap(p.getBytes(UTF_8))).toList();
     }
 
+    private Future<ForwardedAppend> append(
+            NodeMetadata node, List<ByteBuffer> payloads, boolean isAtomic) {
+        Promise<ForwardedAppend> done = Promise.promise();
+        links.append(node, SEGMENT, payloads, isAtomic, done::complete);
+        return done.future();
+    }
+
     private static <T> T await(Future<T> future) throws Exception {
-        return future.toCompletionStage().toCompletableFuture().get(30, TimeUnit.SECONDS);
+        return await(future.toCompletionStage());
+    }
+
+    private static <T> T await(CompletionStage<T> stage) throws Exception {
+        return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
     }
 }

@@ -2,8 +2,6 @@ package io.walrus.node.segment.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
@@ -25,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Node 1 has work for many segments. The test decides when and how node 2 answers. */
 final class ManySegmentsTest {
 
-    private record Sent(Command command, Promise<Reply> reply) {}
+    private record Sent(Command command, CompletableFuture<Reply> reply) {}
 
     private final FakeMetadata metadata = new FakeMetadata();
     private final ManualScheduler scheduler = new ManualScheduler();
@@ -307,13 +306,15 @@ final class ManySegmentsTest {
 
     private void failAll() {
         while (!sent.isEmpty()) {
-            sent.remove(0).reply().fail("connection refused");
+            sent.remove(0)
+                    .reply()
+                    .completeExceptionally(new IllegalStateException("connection refused"));
         }
     }
 
-    private Future<Reply> send(Command command) {
-        var one = new Sent(command, Promise.promise());
+    private CompletionStage<Reply> send(Command command) {
+        var one = new Sent(command, new CompletableFuture<>());
         sent.add(one);
-        return one.reply().future();
+        return one.reply();
     }
 }

@@ -2,7 +2,6 @@ package io.walrus.node.segment.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand;
@@ -20,6 +19,7 @@ import io.walrus.protocol.Reply;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
@@ -74,7 +74,8 @@ final class ReplicaRepairTest {
     private void repairUntilHeld(int number, Predicate<Command.Raw> isDamaged) {
         ReplicaLinks.Sender source =
                 (node, raw) ->
-                        Future.succeededFuture(answer((Command.Raw) raw.unpinned(), isDamaged));
+                        CompletableFuture.completedStage(
+                                answer((Command.Raw) raw.unpinned(), isDamaged));
         try (OpenStore open = OpenStore.in(dir, Runnable::run)) {
             var copier =
                     new SegmentCopier(

@@ -3,7 +3,6 @@ package io.walrus.node.segment.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand;
@@ -81,7 +80,9 @@ final class ReplicaRequestsTest {
                         new SegmentId(TOPIC, 1), known().epoch(), Optional.of(placement)));
         open = OpenStore.in(dir, work::add);
         replicas = open.store().replicas();
-        ReplicaLinks.Sender unreachable = (node, request) -> Future.failedFuture("unreachable");
+        ReplicaLinks.Sender unreachable =
+                (node, request) ->
+                        CompletableFuture.failedStage(new IllegalStateException("unreachable"));
         var links = new ReplicaLinks(SELF.nodeId(), metadata, scheduler, unreachable, unreachable);
         copier = new SegmentCopier(open.store(), links);
         requests = new ReplicaRequests(SELF, metadata, open.store(), copier, scheduler);

@@ -2,8 +2,6 @@ package io.walrus.node.segment.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.ManualScheduler;
@@ -196,22 +194,22 @@ final class ReplicaSenderTest {
 
     private final class Wire implements ReplicaSender.Line {
         @Override
-        public Future<Reply> send(long offset, List<Buffer> entries) {
-            Promise<Reply> reply = Promise.promise();
+        public CompletionStage<Reply> send(long offset, List<Buffer> entries) {
+            CompletableFuture<Reply> reply = new CompletableFuture<>();
             network.add(
                     () -> {
                         if (isDown || loss.nextDouble() < lossRate) {
-                            reply.fail("lost");
+                            reply.completeExceptionally(new IllegalStateException("lost"));
                             return;
                         }
                         store(offset, entries);
                         if (loss.nextDouble() < lossRate) {
-                            reply.fail("no reply");
+                            reply.completeExceptionally(new IllegalStateException("no reply"));
                         } else {
                             reply.complete(new Reply.Place(1, replica.size()));
                         }
                     });
-            return reply.future();
+            return reply;
         }
 
         @Override

@@ -2,7 +2,6 @@ package io.walrus.node.segment.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Replica;
@@ -15,6 +14,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
@@ -55,7 +55,8 @@ final class SealQuorumTest {
         }
         Reply full = new Reply.Err(ErrorCode.STORAGE_FULL, "no space");
         ReplicaLinks.Sender others =
-                (node, copy) -> Future.succeededFuture(node.id() == 2 ? full : Reply.ok());
+                (node, copy) ->
+                        CompletableFuture.completedStage(node.id() == 2 ? full : Reply.ok());
         metadata.apply(
                 new MetadataCommand.CreateTopic(
                         "events", new MetadataCommand.Placement(1, List.of(1, 2))));

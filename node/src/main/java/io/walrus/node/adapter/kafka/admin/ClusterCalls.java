@@ -51,9 +51,8 @@ final class ClusterCalls {
 
     /** Returns the current metadata on the event loop, including changes made on other nodes. */
     CompletionStage<ClusterMetadata> currentView() {
-        return Stages.onEventLoop(
-                        request,
-                        call(plane -> Refusals.caughtUp(services.metadata()).toCompletionStage()))
+        return RequestParts.onEventLoop(
+                        request, call(plane -> Refusals.caughtUp(services.metadata())))
                 .thenApply(current -> services.metadata().view());
     }
 
@@ -70,20 +69,18 @@ final class ClusterCalls {
     /** A topic that is gone after an attempt with an unknown outcome counts as deleted. */
     CompletionStage<Void> delete(TopicMetadata topic) {
         var mayHaveHappened = new AtomicBoolean();
+        Function<Throwable, CompletionStage<Void>> unlessDeleted =
+                failure -> {
+                    ErrorCode code = Refusals.from(failure).code();
+                    if (code == ErrorCode.UNKNOWN) {
+                        mayHaveHappened.set(true);
+                    }
+                    return code == ErrorCode.NO_TOPIC && mayHaveHappened.get()
+                            ? CompletableFuture.completedStage(null)
+                            : CompletableFuture.failedStage(failure);
+                };
         return callIdempotent(
-                plane ->
-                        plane.delete(StoredTopic.of(topic))
-                                .exceptionallyCompose(
-                                        failure -> {
-                                            ErrorCode code = Refusals.from(failure).code();
-                                            if (code == ErrorCode.UNKNOWN) {
-                                                mayHaveHappened.set(true);
-                                            }
-                                            return code == ErrorCode.NO_TOPIC
-                                                            && mayHaveHappened.get()
-                                                    ? CompletableFuture.completedStage(null)
-                                                    : CompletableFuture.failedStage(failure);
-                                        }));
+                plane -> plane.delete(StoredTopic.of(topic)).exceptionallyCompose(unlessDeleted));
     }
 
     GroupConfigs groupConfigs() {
@@ -94,9 +91,8 @@ final class ClusterCalls {
         return call(
                 plane ->
                         Refusals.appliedNewFeature(
-                                        Upgrades.propose(services.metadata(), command),
-                                        "it is safe to repeat the request")
-                                .toCompletionStage());
+                                Upgrades.propose(services.metadata(), command),
+                                "it is safe to repeat the request"));
     }
 
     private <T> CompletionStage<T> call(

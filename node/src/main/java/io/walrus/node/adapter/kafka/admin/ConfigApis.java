@@ -74,7 +74,7 @@ final class ConfigApis {
     CompletionStage<DescribeConfigsResponseData> describe(KafkaRequest request) {
         DescribeConfigsRequestData data = request.data(DescribeConfigsRequestData.class);
         ClusterCalls calls = callsFor(request);
-        return Stages.eachDistinct(
+        return RequestParts.eachDistinct(
                         calls.currentView(),
                         data.resources().stream().distinct().toList(),
                         resource -> resource,
@@ -269,7 +269,7 @@ final class ConfigApis {
     private CompletionStage<List<Outcome>> alter(
             KafkaRequest request, List<Change> changes, boolean validatesOnly) {
         ClusterCalls calls = callsFor(request);
-        return Stages.eachDistinct(
+        return RequestParts.eachDistinct(
                 calls.currentView(),
                 changes,
                 change -> Map.entry(change.type(), change.name()),

@@ -5,6 +5,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
+import io.walrus.node.task.Stages;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -36,7 +36,7 @@ final class LogDirsApi {
 
     /** A node that cannot catch up still knows what is on its disk. */
     CompletionStage<DescribeLogDirsResponseData> describe(KafkaRequest request) {
-        return Stages.onEventLoop(request, services.metadata().catchUp())
+        return RequestParts.onEventLoop(request, services.metadata().catchUp())
                 .thenCompose(isCurrent -> measure(asked(request, services.metadata().view())))
                 .thenApply(result -> new DescribeLogDirsResponseData().setResults(List.of(result)));
     }

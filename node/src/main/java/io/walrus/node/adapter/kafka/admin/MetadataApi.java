@@ -10,6 +10,7 @@ import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -100,7 +101,7 @@ final class MetadataApi {
 
     /** Continues on the event loop, so that a large reply does not hold up a metadata thread. */
     private CompletionStage<Boolean> catchUp(KafkaRequest request) {
-        return Stages.onEventLoop(request, services.metadata().catchUp());
+        return RequestParts.onEventLoop(request, services.metadata().catchUp());
     }
 
     private static List<MetadataRequestTopic> askedTopics(KafkaRequest request) {
@@ -146,10 +147,11 @@ final class MetadataApi {
             return CompletableFuture.completedStage(errors);
         }
         CompletionStage<?> created =
-                Stages.each(
-                        toCreate,
-                        name -> create(name).thenAccept(error -> errors.put(name, error)));
-        return Stages.onEventLoop(request, created.thenApply(all -> errors));
+                new ConcurrencyLimit(RequestParts.CONCURRENT_MAX)
+                        .each(
+                                toCreate,
+                                name -> create(name).thenAccept(error -> errors.put(name, error)));
+        return RequestParts.onEventLoop(request, created.thenApply(all -> errors));
     }
 
     /** Returns the error to report if the topic does not exist afterwards. */

@@ -71,7 +71,7 @@ final class TopicApis {
         CreateTopicsRequestData data = request.data(CreateTopicsRequestData.class);
         var calls = new ClusterCalls(services, request, data.timeoutMs());
         var reply = new CreateTopicsResponseData();
-        return Stages.eachDistinct(
+        return RequestParts.eachDistinct(
                         calls.currentView(),
                         data.topics(),
                         CreatableTopic::name,
@@ -184,7 +184,7 @@ final class TopicApis {
     CompletionStage<CreatePartitionsResponseData> createPartitions(KafkaRequest request) {
         CreatePartitionsRequestData data = request.data(CreatePartitionsRequestData.class);
         var calls = new ClusterCalls(services, request, data.timeoutMs());
-        return Stages.eachDistinct(
+        return RequestParts.eachDistinct(
                         calls.currentView(),
                         data.topics(),
                         CreatePartitionsTopic::name,
@@ -271,7 +271,7 @@ final class TopicApis {
         List<DeleteTopicState> topics = new ArrayList<>(data.topics());
         data.topicNames().forEach(name -> topics.add(new DeleteTopicState().setName(name)));
         var reply = new DeleteTopicsResponseData();
-        return Stages.eachDistinct(
+        return RequestParts.eachDistinct(
                         calls.currentView(),
                         topics,
                         topic -> topic,
@@ -319,7 +319,7 @@ final class TopicApis {
         for (DeleteRecordsTopic topic : data.topics()) {
             topic.partitions().forEach(partition -> trims.add(new Trim(topic.name(), partition)));
         }
-        return Stages.eachDistinct(
+        return RequestParts.eachDistinct(
                         calls.currentView(),
                         trims,
                         trim -> Map.entry(trim.topic(), trim.asked().partitionIndex()),

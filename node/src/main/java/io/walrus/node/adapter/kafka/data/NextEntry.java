@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.kafka.data;
 
-import io.vertx.core.Future;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
@@ -49,10 +48,9 @@ final class NextEntry {
     }
 
     private CompletionStage<Optional<CursorPosition>> end() {
-        return inTime(Future.fromCompletionStage(services.dataPlane().offsets(partition)))
-                .map(this::endOf)
-                .otherwise(Optional.empty())
-                .toCompletionStage();
+        return inTime(services.dataPlane().offsets(partition))
+                .thenApply(this::endOf)
+                .exceptionally(failure -> Optional.empty());
     }
 
     private Optional<CursorPosition> endOf(OffsetRange offsets) {
@@ -71,17 +69,13 @@ final class NextEntry {
         if (awaited.isEmpty()) {
             return CompletableFuture.completedStage(result);
         }
-        return inTime(
-                        Future.fromCompletionStage(
-                                services.dataPlane()
-                                        .awaitEntry(partition, awaited.get(), millisLeft())))
-                .map(result)
-                .otherwise(result)
-                .toCompletionStage();
+        return inTime(services.dataPlane().awaitEntry(partition, awaited.get(), millisLeft()))
+                .thenApply(done -> result)
+                .exceptionally(failure -> result);
     }
 
     /** The data plane would wait longer for a leader. */
-    private <T> Future<T> inTime(Future<T> reply) {
+    private <T> CompletionStage<T> inTime(CompletionStage<T> reply) {
         return services.scheduler().within(millisLeft(), reply, TimeoutException::new);
     }
 

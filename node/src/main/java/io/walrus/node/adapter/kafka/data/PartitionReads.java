@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.kafka.data;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
@@ -72,9 +71,8 @@ final class PartitionReads {
     /** Completes on the event loop, with whether this node has caught up with the metadata. */
     CompletionStage<Boolean> catchUp() {
         return briefly(() -> Refusals.caughtUp(services.metadata()), "the cluster")
-                .map(true)
-                .otherwise(false)
-                .toCompletionStage()
+                .thenApply(done -> true)
+                .exceptionally(failure -> false)
                 .thenApplyAsync(isCurrent -> isCurrent, request.eventLoop());
     }
 
@@ -148,32 +146,27 @@ final class PartitionReads {
         // A new leader first has to learn the open transactions of its predecessor.
         return status.toCompletableFuture().isDone()
                 ? status
-                : briefly(
-                                () -> Future.fromCompletionStage(status),
-                                "a replica of " + partition.name())
-                        .toCompletionStage();
+                : briefly(() -> status, "a replica of " + partition.name());
     }
 
     /** The data plane holds the question until the partition has a leader that can answer it. */
     private CompletionStage<Extent> askLeader(TopicMetadata partition, boolean needsCurrent) {
         StoredTopic topic = StoredTopic.of(partition);
         CompletionStage<PartitionStatus> answered =
-                briefly(() -> services.transactions().status(partition), "the leader of " + topic)
-                        .toCompletionStage();
+                briefly(() -> services.transactions().status(partition), "the leader of " + topic);
         if (needsCurrent) {
-            answered =
-                    answered.thenCompose(
-                            offsets ->
-                                    catchUp()
-                                            .thenApply(
-                                                    isCurrent -> {
-                                                        if (!isCurrent) {
-                                                            throw Refusals.noQuorum();
-                                                        }
-                                                        return offsets;
-                                                    }));
+            answered = answered.thenCompose(this::afterCatchUp);
         }
         return answered.thenCompose(status -> extentIn(status, partition, needsCurrent));
+    }
+
+    private CompletionStage<PartitionStatus> afterCatchUp(PartitionStatus status) {
+        return catchUp()
+                .thenCompose(
+                        isCurrent ->
+                                isCurrent
+                                        ? CompletableFuture.completedStage(status)
+                                        : CompletableFuture.failedStage(Refusals.noQuorum()));
     }
 
     /**
@@ -195,7 +188,7 @@ final class PartitionReads {
                         status.open()));
     }
 
-    private <T> Future<T> briefly(Supplier<Future<T>> wait, String asked) {
+    private <T> CompletionStage<T> briefly(Supplier<CompletionStage<T>> wait, String asked) {
         Supplier<Throwable> giveUp =
                 () -> {
                     hasTimedOut = true;
@@ -203,7 +196,7 @@ final class PartitionReads {
                 };
         long millisMax = services.options().rpcTimeoutMillis() / WAITS_PER_RPC;
         return hasTimedOut
-                ? Future.failedFuture(giveUp.get())
+                ? CompletableFuture.failedStage(giveUp.get())
                 : services.scheduler().within(millisMax, wait.get(), giveUp);
     }
 

@@ -8,8 +8,6 @@ import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.segment.Refusals;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
@@ -93,13 +91,5 @@ final class Partitions {
             case STORAGE_FAILED -> Errors.KAFKA_STORAGE_ERROR;
             default -> Errors.NOT_LEADER_OR_FOLLOWER;
         };
-    }
-
-    /** Completes when all the stages have. */
-    static CompletionStage<Void> all(List<CompletionStage<?>> stages) {
-        return CompletableFuture.allOf(
-                stages.stream()
-                        .map(CompletionStage::toCompletableFuture)
-                        .toArray(CompletableFuture<?>[]::new));
     }
 }

@@ -19,6 +19,7 @@ import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayDeque;
@@ -121,7 +122,7 @@ final class Produce {
             startAppends();
         }
         return allStarted
-                .thenCompose(started -> Partitions.all(appends))
+                .thenCompose(started -> Stages.all(appends))
                 .thenApply(done -> data.acks() == 0 ? withoutAck() : KafkaReply.of(withLeaders()));
     }
 

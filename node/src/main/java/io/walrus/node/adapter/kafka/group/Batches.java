@@ -2,8 +2,6 @@ package io.walrus.node.adapter.kafka.group;
 
 import java.util.HashSet;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.kafka.common.errors.InvalidRequestException;
 
@@ -23,14 +21,5 @@ final class Batches {
         }
         var seen = new HashSet<String>();
         return items.stream().filter(item -> seen.add(group.apply(item))).toList();
-    }
-
-    /** Runs {@code work} for all items at once, and returns the results in the same order. */
-    static <T, R> CompletionStage<List<R>> map(
-            List<T> items, Function<T, CompletionStage<R>> work) {
-        List<CompletableFuture<R>> results =
-                items.stream().map(item -> work.apply(item).toCompletableFuture()).toList();
-        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-                .thenApply(all -> results.stream().map(CompletableFuture::join).toList());
     }
 }

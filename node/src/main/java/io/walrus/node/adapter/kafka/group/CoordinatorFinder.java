@@ -116,9 +116,9 @@ final class CoordinatorFinder {
     private CompletionStage<FindCoordinatorResponseData> findForTransactions(KafkaRequest request) {
         return services.transactions()
                 .prepare()
-                .map(Reply.ok())
-                .otherwise(Refusals::of)
-                .map(
+                .thenApply(done -> Reply.ok())
+                .exceptionally(Refusals::of)
+                .thenApply(
                         prepared -> {
                             if (prepared instanceof Reply.Err err) {
                                 failedPreparations.failed(err.message());
@@ -127,8 +127,7 @@ final class CoordinatorFinder {
                             }
                             return answer(
                                     request, id -> transactionCoordinator(request, id, prepared));
-                        })
-                .toCompletionStage();
+                        });
     }
 
     /** Any broker can serve a producer, but the coordinator's own node saves a hop. */

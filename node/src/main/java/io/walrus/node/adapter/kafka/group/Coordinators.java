@@ -11,6 +11,7 @@ import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
@@ -145,7 +146,7 @@ final class Coordinators implements AutoCloseable {
 
     /** Runs a ListGroups for each partition whose open segment this node leads. */
     <T> CompletionStage<List<T>> runAll(Function<Shard, CompletionStage<T>> work) {
-        return Batches.map(
+        return Stages.each(
                 IntStream.range(0, CommittedOffsets.PARTITIONS)
                         .filter(offsets::isLedHere)
                         .boxed()

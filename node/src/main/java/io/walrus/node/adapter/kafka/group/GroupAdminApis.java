@@ -2,6 +2,7 @@ package io.walrus.node.adapter.kafka.group;
 
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
+import io.walrus.node.task.Stages;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -169,7 +170,7 @@ final class GroupAdminApis {
             Predicate<String> mayUse,
             BiFunction<Shard, String, CompletionStage<T>> work,
             BiFunction<String, ApiError, T> refusal) {
-        return Batches.map(
+        return Stages.each(
                 Batches.distinct(groups, group -> group),
                 group ->
                         coordinators

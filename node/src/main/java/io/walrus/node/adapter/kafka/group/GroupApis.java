@@ -1,12 +1,13 @@
 package io.walrus.node.adapter.kafka.group;
 
-import io.vertx.core.Future;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.storage.format.StoredTopic;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -63,24 +64,23 @@ public final class GroupApis implements AutoCloseable {
     }
 
     /** Returns the partition that stores a group's offsets, and creates it if necessary. */
-    public static Future<StoredTopic> offsetsPartitionOf(KafkaServices services, String group) {
+    public static CompletionStage<StoredTopic> offsetsPartitionOf(
+            KafkaServices services, String group) {
         Supplier<Optional<StoredTopic>> known =
                 () ->
                         CommittedOffsets.partition(
                                         services.metadata().view(),
                                         CommittedOffsets.partitionOf(group))
                                 .map(StoredTopic::of);
-        return known.get()
-                .map(Future::succeededFuture)
-                .orElseGet(
-                        () ->
-                                Future.fromCompletionStage(CoordinatorFinder.createTopic(services))
-                                        .map(
-                                                created ->
-                                                        known.get()
-                                                                .orElseThrow(
-                                                                        CommittedOffsets
-                                                                                ::unknownTopic)));
+        Supplier<CompletionStage<StoredTopic>> create =
+                () ->
+                        CoordinatorFinder.createTopic(services)
+                                .thenApply(
+                                        created ->
+                                                known.get()
+                                                        .orElseThrow(
+                                                                CommittedOffsets::unknownTopic));
+        return known.get().map(CompletableFuture::completedStage).orElseGet(create);
     }
 
     /** Fails the requests that are waiting. Blocks briefly. */

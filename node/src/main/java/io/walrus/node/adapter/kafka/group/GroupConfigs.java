@@ -12,6 +12,7 @@ import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Reply;
 import java.util.HashMap;
 import java.util.List;
@@ -209,7 +210,7 @@ public final class GroupConfigs {
                         .boxed()
                         .flatMap(index -> CommittedOffsets.partition(view, index).stream())
                         .toList();
-        return Batches.map(partitions, this::configuredIn)
+        return Stages.each(partitions, this::configuredIn)
                 .thenApply(lists -> lists.stream().flatMap(List::stream).toList());
     }
 

@@ -7,6 +7,7 @@ import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Partition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -166,7 +167,7 @@ final class OffsetApis {
         return metadata.catchUp()
                 .thenCompose(
                         isUpToDate ->
-                                Batches.map(groups, group -> fetch(request, group, isUpToDate)))
+                                Stages.each(groups, group -> fetch(request, group, isUpToDate)))
                 .thenApply(
                         found ->
                                 new OffsetFetchResponse.Builder(found)

@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.kafka.transaction;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
@@ -162,7 +161,9 @@ public final class TransactionApis {
         return isValid
                 ? answer(
                         request,
-                        transactions.join(producer, List.copyOf(participants)).map(response))
+                        transactions
+                                .join(producer, List.copyOf(participants))
+                                .thenApply(done -> response))
                 : CompletableFuture.completedStage(response);
     }
 
@@ -180,11 +181,11 @@ public final class TransactionApis {
         return answer(
                 request,
                 GroupApis.offsetsPartitionOf(services, data.groupId())
-                        .compose(
+                        .thenCompose(
                                 partition ->
                                         transactions.join(
                                                 producer, List.of(Participant.of(partition))))
-                        .map(new AddOffsetsToTxnResponseData()));
+                        .thenApply(done -> new AddOffsetsToTxnResponseData()));
     }
 
     private CompletionStage<EndTxnResponseData> end(KafkaRequest request) {
@@ -193,34 +194,38 @@ public final class TransactionApis {
                 KafkaTransactions.producerOf(
                         request, data.transactionalId(), data.producerId(), data.producerEpoch());
         var response = new EndTxnResponseData();
-        Future<EndTxnResponseData> ended =
+        CompletionStage<EndTxnResponseData> ended =
                 request.version() < END_VERSION_WITH_EPOCH
-                        ? transactions.endInSameEpoch(producer, data.committed()).map(response)
+                        ? transactions
+                                .endInSameEpoch(producer, data.committed())
+                                .thenApply(done -> response)
                         : transactions
                                 .end(producer, data.committed())
-                                .map(
+                                .thenApply(
                                         next ->
                                                 response.setProducerId(next.producerId())
                                                         .setProducerEpoch((short) next.epoch()));
-        return answer(request, ended.recover(failure -> explainEnd(request, producer, failure)));
+        return answer(
+                request,
+                ended.exceptionallyCompose(failure -> explainEnd(request, producer, failure)));
     }
 
     /**
      * Kafka's error depends on who holds the id now, which the coordinator's refusal does not say.
      */
-    private Future<EndTxnResponseData> explainEnd(
+    private CompletionStage<EndTxnResponseData> explainEnd(
             KafkaRequest request, TransactionalProducer sender, Throwable failure) {
-        Future<Void> isExplainable =
+        CompletionStage<Void> isExplainable =
                 switch (Refusals.of(failure).code()) {
                     // Until its markers are stored, a transaction is described with its own epoch.
                     case ABORTED -> transactions.awaitMarkers(sender.id());
-                    case FORGOTTEN -> Future.succeededFuture();
-                    default -> Future.failedFuture(failure);
+                    case FORGOTTEN -> CompletableFuture.completedStage(null);
+                    default -> CompletableFuture.failedStage(failure);
                 };
         return isExplainable
-                .compose(ready -> transactions.describe(sender.id()))
-                .map(reports -> errorOfEnd(request, sender, reports))
-                .map(error -> new EndTxnResponseData().setErrorCode(error.code()));
+                .thenCompose(ready -> transactions.describe(sender.id()))
+                .thenApply(reports -> errorOfEnd(request, sender, reports))
+                .thenApply(error -> new EndTxnResponseData().setErrorCode(error.code()));
     }
 
     /**
@@ -238,12 +243,11 @@ public final class TransactionApis {
                 : fenced(request);
     }
 
-    private <T> CompletionStage<T> answer(KafkaRequest request, Future<T> result) {
-        return result.recover(
-                        failure ->
-                                Future.failedFuture(
-                                        errorOf(request, Refusals.of(failure)).exception()))
-                .toCompletionStage();
+    private <T> CompletionStage<T> answer(KafkaRequest request, CompletionStage<T> result) {
+        return result.exceptionallyCompose(
+                failure ->
+                        CompletableFuture.failedStage(
+                                errorOf(request, Refusals.of(failure)).exception()));
     }
 
     /**

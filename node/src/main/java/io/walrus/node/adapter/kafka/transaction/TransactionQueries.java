@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.kafka.transaction;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
@@ -53,29 +52,24 @@ final class TransactionQueries {
                                                         TransactionState.parse(state)
                                                                 == TransactionState.UNKNOWN)
                                         .toList());
-        Future<?> all = Refusals.caughtUp(services.metadata());
+        CompletionStage<?> all = Refusals.caughtUp(services.metadata());
         for (int i = 0; i < Transactions.COORDINATORS; i++) {
             int coordinator = i;
             all =
-                    all.compose(before -> listIfServedHere(coordinator))
-                            .map(
-                                    reports ->
-                                            response.transactionStates()
-                                                    .addAll(
-                                                            latestOfEachId(reports).stream()
-                                                                    .filter(isWanted)
-                                                                    .map(TransactionQueries::listed)
-                                                                    .toList()));
+                    all.thenCompose(before -> listIfServedHere(coordinator))
+                            .thenApply(reports -> latestOfEachId(reports).stream().filter(isWanted))
+                            .thenApply(wanted -> wanted.map(TransactionQueries::listed).toList())
+                            .thenAccept(response.transactionStates()::addAll);
         }
         // The Java client repeats this request after no other error.
-        return all.map(response)
-                .otherwise(
-                        new ListTransactionsResponseData()
-                                .setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()))
-                .toCompletionStage();
+        return all.thenApply(done -> response)
+                .exceptionally(
+                        failure ->
+                                new ListTransactionsResponseData()
+                                        .setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
     }
 
-    private Future<List<TransactionReport>> listIfServedHere(int coordinator) {
+    private CompletionStage<List<TransactionReport>> listIfServedHere(int coordinator) {
         ClusterMetadata view = services.metadata().view();
         return view.topic(Transactions.topicOf(coordinator))
                 .map(
@@ -86,7 +80,7 @@ final class TransactionQueries {
                                                 Errors.COORDINATOR_LOAD_IN_PROGRESS::exception))
                 .filter(broker -> broker.id() == services.nodeId())
                 .map(self -> services.transactions().list(coordinator, true))
-                .orElseGet(() -> Future.succeededFuture(List.of()));
+                .orElseGet(() -> CompletableFuture.completedStage(List.of()));
     }
 
     private static Predicate<TransactionReport> filterOf(ListTransactionsRequestData data) {
@@ -121,11 +115,7 @@ final class TransactionQueries {
                 // The Java client gives up after COORDINATOR_NOT_AVAILABLE here.
                 result.setErrorCode(Errors.NOT_COORDINATOR.code());
                 all =
-                        all.thenCompose(
-                                        before ->
-                                                services.transactions()
-                                                        .describe(id)
-                                                        .toCompletionStage())
+                        all.thenCompose(before -> services.transactions().describe(id))
                                 .thenAccept(reports -> describe(request, reports, result));
             } else {
                 result.setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());

@@ -1,7 +1,7 @@
 package io.walrus.node.operation.transaction.participant;
 
-import io.vertx.core.Future;
 import io.walrus.node.storage.producer.InTransaction.Enlisted;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,10 +37,10 @@ public final class Enlistments {
         volatile boolean isOpen = true;
     }
 
-    private final BiFunction<TransactionalProducer, Boolean, Future<Long>> coordinator;
+    private final BiFunction<TransactionalProducer, Boolean, CompletionStage<Long>> coordinator;
     private final Map<TransactionalProducer, Ticket> tickets = new HashMap<>();
 
-    Enlistments(BiFunction<TransactionalProducer, Boolean, Future<Long>> coordinator) {
+    Enlistments(BiFunction<TransactionalProducer, Boolean, CompletionStage<Long>> coordinator) {
         this.coordinator = coordinator;
     }
 
@@ -61,14 +61,13 @@ public final class Enlistments {
                 return known.result;
             }
         }
-        coordinator
-                .apply(producer, joins)
-                .onComplete(
-                        number -> ticket.result.complete(confirm(producer, ticket, number)),
-                        failure -> {
-                            drop(producer, ticket);
-                            ticket.result.completeExceptionally(failure);
-                        });
+        Stages.onComplete(
+                coordinator.apply(producer, joins),
+                number -> ticket.result.complete(confirm(producer, ticket, number)),
+                failure -> {
+                    drop(producer, ticket);
+                    ticket.result.completeExceptionally(failure);
+                });
         return ticket.result;
     }
 

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.transaction.participant;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
@@ -8,6 +7,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction.Marker;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
@@ -46,10 +46,11 @@ public final class Participants {
          *
          * @param joins false to refuse a topic that the producer has not added itself
          */
-        Future<Long> enlist(TransactionalProducer producer, StoredTopic topic, boolean joins);
+        CompletionStage<Long> enlist(
+                TransactionalProducer producer, StoredTopic topic, boolean joins);
 
         /** Returns those of the transactions that certainly get no further markers. */
-        Future<List<Long>> unknownAmong(List<Long> transactions);
+        CompletionStage<List<Long>> unknownAmong(List<Long> transactions);
     }
 
     /** The participants of one kind of topic. */
@@ -93,12 +94,19 @@ public final class Participants {
      */
     public Enlistments newEnlistments(StoredTopic topic) {
         checkLater();
-        return new Enlistments(
-                (producer, joins) ->
-                        coordinators
-                                .get()
-                                .enlist(producer, topic, joins)
-                                .onSuccess(number -> checkLater()));
+        return new Enlistments((producer, joins) -> enlist(producer, topic, joins));
+    }
+
+    private CompletionStage<Long> enlist(
+            TransactionalProducer producer, StoredTopic topic, boolean joins) {
+        return coordinators
+                .get()
+                .enlist(producer, topic, joins)
+                .thenApply(
+                        number -> {
+                            checkLater();
+                            return number;
+                        });
     }
 
     /** Has the pending changes checked for orphans, for as long as there are any. */
@@ -128,12 +136,10 @@ public final class Participants {
         seen = Set.copyOf(all);
 
         for (int from = 0; from < numbers.size(); from += CHECKED_AT_ONCE_MAX) {
-            coordinators
-                    .get()
-                    .unknownAmong(
-                            numbers.subList(
-                                    from, Math.min(numbers.size(), from + CHECKED_AT_ONCE_MAX)))
-                    .onSuccess(orphans -> abortAll(Set.copyOf(orphans)));
+            int to = Math.min(numbers.size(), from + CHECKED_AT_ONCE_MAX);
+            Stages.onSuccess(
+                    coordinators.get().unknownAmong(numbers.subList(from, to)),
+                    orphans -> abortAll(Set.copyOf(orphans)));
         }
         return !all.isEmpty();
     }

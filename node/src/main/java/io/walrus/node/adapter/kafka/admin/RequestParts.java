@@ -2,12 +2,12 @@ package io.walrus.node.adapter.kafka.admin;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.task.ConcurrencyLimit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -18,12 +18,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 
 /** Runs the parts of a request, such as one change for each of its topics. */
-final class Stages {
+final class RequestParts {
 
     /** The metadata service limits the number of pending proposals. */
-    private static final int CONCURRENT_MAX = 64;
+    static final int CONCURRENT_MAX = 64;
 
-    private Stages() {}
+    private RequestParts() {}
 
     /**
      * Runs a step for each item of an administrative request, once the view is known. As in Kafka,
@@ -42,22 +42,13 @@ final class Stages {
                 item ->
                         byKey.computeIfAbsent(keyOf.apply(item), key -> new ArrayList<>(1))
                                 .add(item));
+        Function<List<T>, CompletionStage<R>> resultOf =
+                same ->
+                        view.thenCompose(known -> step.apply(known, only(same)))
+                                .exceptionally(
+                                        failure -> failed.apply(same.get(0), errorOf(failure)));
         return view.handle((known, failure) -> byKey.values())
-                .thenCompose(
-                        groups ->
-                                each(
-                                        groups,
-                                        same ->
-                                                view.thenCompose(
-                                                                known ->
-                                                                        step.apply(
-                                                                                known, only(same)))
-                                                        .exceptionally(
-                                                                failure ->
-                                                                        failed.apply(
-                                                                                same.get(0),
-                                                                                errorOf(
-                                                                                        failure)))));
+                .thenCompose(groups -> new ConcurrencyLimit(CONCURRENT_MAX).each(groups, resultOf));
     }
 
     private static <T> T only(List<T> same) {
@@ -74,21 +65,6 @@ final class Stages {
             return new ApiError(Errors.forException(refused), refused.getMessage());
         }
         throw new CompletionException(cause);
-    }
-
-    /** Runs a step for each item, a few at a time, and returns the results in the same order. */
-    static <T, R> CompletionStage<List<R>> each(
-            Collection<T> items, Function<T, CompletionStage<R>> step) {
-        List<CompletableFuture<R>> results = new ArrayList<>(items.size());
-        for (T item : items) {
-            CompletableFuture<?> turn =
-                    results.size() < CONCURRENT_MAX
-                            ? CompletableFuture.completedFuture(null)
-                            : results.get(results.size() - CONCURRENT_MAX);
-            results.add(turn.thenCompose(before -> step.apply(item)));
-        }
-        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> results.stream().map(CompletableFuture::join).toList());
     }
 
     /** Returns a stage whose dependents run on the request's event loop. */
