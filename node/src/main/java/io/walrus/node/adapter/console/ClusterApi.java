@@ -32,39 +32,7 @@ import org.jspecify.annotations.Nullable;
  * Answers the paths under {@code /api/v1/cluster/}, which cover the whole cluster. Requests arrive
  * on the event loop, and their pages are built on worker threads.
  *
- * <ul>
- *   <li>{@code overview} (with {@code after}): This node, the members, and the events after the
- *       given number.
- *   <li>{@code nodes}: The disk usage and rebalancing progress of each live node, and the placement
- *       {@code warnings}.
- *   <li>{@code topics}: A list of topics.
- *   <li>{@code topic} (with {@code topic}): One topic with its settings.
- *   <li>{@code partitions} (with {@code topic}): A list of the topic's partitions.
- *   <li>{@code groups}, {@code kafka-groups}, {@code cursors}, {@code segments} (with {@code topic}
- *       (optional)): A list for one topic, or for all.
- *   <li>{@code group} (with {@code topic}, {@code group}): A list of the group's partitions, and
- *       its {@code summary}.
- *   <li>{@code kafka-group} (with {@code group}): A list of the Kafka group's partitions, its
- *       {@code members} and its {@code summary}.
- *   <li>{@code transactions}: A list of the unfinished transactions, oldest first.
- *   <li>{@code transaction} (with {@code number}): The reply to {@link TransactionCommand.Show},
- *       with its keys in camel case.
- *   <li>{@code entries} (with {@code topic}, {@code partition}, {@code search}, and a start): The
- *       {@code entries}, newest first, and the examined offsets from {@code from} up to but
- *       excluding {@code to}.
- *   <li>{@code search} (with {@code topic}, {@code search}, {@code next}): The matching {@code
- *       entries} of all partitions, each with its {@code partition}. Unless the search is finished,
- *       pass the returned {@code next} to continue it.
- * </ul>
- *
- * <p>A list accepts {@code search} and {@code page}, which starts at 1, and returns up to 25 {@code
- * rows}, as well as {@code matches}, {@code total} and {@code pages}. Every response has {@code
- * problems}, the first five reasons why it is incomplete, and their total in {@code problemCount}.
- * A row whose sums are lower bounds has {@code "complete": false}.
- *
- * <p>Without a start, {@code entries} reads backwards from the end. {@code before=OFFSET} reads
- * backwards from there, and {@code since=OFFSET} reads backwards from the end to that offset.
- * {@code from=OFFSET}, {@code time=MILLIS} and {@code segment=N&offset=N} read forwards.
+ * <p>The paths are specified in {@code node/docs/http-api.md}.
  */
 final class ClusterApi {
 

@@ -22,11 +22,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The groups of the whole cluster, one page at a time. Their names come from the metadata, and
  * their counts from their coordinators. An instance serves one request, on a worker thread.
- *
- * <p>Workers are anonymous, so the console shows only what a group's coordinators have seen of
- * them. A group is working while workers hold entries, and polling if a worker has asked for
- * entries in the last 70 seconds. Otherwise its label is none seen, in yellow if entries are ready
- * for delivery. A new coordinator starts without the times of the last request and acknowledgement.
  */
 public final class GroupPages {
 
