@@ -29,12 +29,6 @@ final class ReplyEncoder extends ByteBufferAccessor {
         return out.finish();
     }
 
-    static List<ByteBuffer> encode(RequestContext request, List<ByteBuffer> body) {
-        ReplyEncoder out = begin(request, Math.toIntExact(lengthOf(body)), 0);
-        body.forEach(out::writeByteBuffer);
-        return out.finish();
-    }
-
     static long lengthOf(List<ByteBuffer> buffers) {
         long length = 0;
         for (ByteBuffer buffer : buffers) {

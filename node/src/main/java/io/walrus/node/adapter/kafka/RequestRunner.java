@@ -315,9 +315,6 @@ final class RequestRunner {
                         null,
                         message.release());
             }
-            if (reply instanceof KafkaReply.Serialized serialized) {
-                return new Result(ReplyEncoder.encode(request.context(), serialized.body()), null);
-            }
             return new Result(
                     List.of(), reply instanceof KafkaReply.Close close ? close.reason() : null);
         } catch (RuntimeException | Error thrown) {

@@ -57,7 +57,6 @@ import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.MessageUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -158,23 +157,14 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void replyMayHoldRecordsOrBeSerializedAlready() throws Exception {
-        var partition = new FetchResponseData.PartitionData().setRecords(records(100_000));
-        var reply = new FetchResponseData();
-        reply.responses()
-                .add(
-                        new FetchResponseData.FetchableTopicResponse()
-                                .setTopic("t")
-                                .setPartitions(List.of(partition, partition)));
-        ByteBuffer body = MessageUtil.toByteBufferAccessor(reply, (short) FETCH).buffer();
+    void replyMayHoldRecords() throws Exception {
+        FetchResponseData reply = twoPartitionsWith(100_000);
         RawKafkaClient client = connect();
 
-        for (KafkaReply form :
-                List.of(KafkaReply.of(reply), KafkaReply.serialized(List.of(body)))) {
-            client.send(new FetchRequestData(), FETCH);
-            nextCall().reply().complete(form);
-            assertThat(client.receive(FetchResponseData.class)).isEqualTo(reply);
-        }
+        client.send(new FetchRequestData(), FETCH);
+        nextCall().reply().complete(KafkaReply.of(reply));
+
+        assertThat(client.receive(FetchResponseData.class)).isEqualTo(reply);
     }
 
     @Test
@@ -387,7 +377,7 @@ class KafkaConnectionTest {
     @Test
     void clientThatDoesNotReadItsReplyIsClosed() throws Exception {
         connect().send(new FetchRequestData(), FETCH);
-        nextCall().reply().complete(KafkaReply.serialized(List.of(ByteBuffer.allocate(32 << 20))));
+        nextCall().reply().complete(KafkaReply.of(twoPartitionsWith(16 << 20)));
 
         passTimeUntilLogged();
 
@@ -592,5 +582,16 @@ class KafkaConnectionTest {
                                                 new ProduceRequestData.PartitionProduceData()
                                                         .setRecords(records(bytes)))));
         return request;
+    }
+
+    private static FetchResponseData twoPartitionsWith(int recordBytes) {
+        var partition = new FetchResponseData.PartitionData().setRecords(records(recordBytes));
+        var reply = new FetchResponseData();
+        reply.responses()
+                .add(
+                        new FetchResponseData.FetchableTopicResponse()
+                                .setTopic("t")
+                                .setPartitions(List.of(partition, partition)));
+        return reply;
     }
 }

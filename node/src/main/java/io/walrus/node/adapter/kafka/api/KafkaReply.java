@@ -1,7 +1,5 @@
 package io.walrus.node.adapter.kafka.api;
 
-import java.nio.ByteBuffer;
-import java.util.List;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
@@ -19,11 +17,6 @@ public sealed interface KafkaReply {
         return new Message(message, () -> {});
     }
 
-    /** Sends a serialized body, without its length and header. The buffers are not copied. */
-    static KafkaReply serialized(List<ByteBuffer> body) {
-        return new Serialized(List.copyOf(body));
-    }
-
     /** Closes the connection after the earlier replies, and logs the reason. */
     static KafkaReply close(String reason) {
         return new Close(reason);
@@ -35,9 +28,6 @@ public sealed interface KafkaReply {
      * @param release runs once the connection no longer reads the records
      */
     record Message(ApiMessage message, Runnable release) implements KafkaReply {}
-
-    /** See {@link #serialized}. */
-    record Serialized(List<ByteBuffer> body) implements KafkaReply {}
 
     /** See {@link #NONE}. */
     record None() implements KafkaReply {}
