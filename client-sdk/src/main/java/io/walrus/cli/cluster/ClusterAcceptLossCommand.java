@@ -1,12 +1,9 @@
 package io.walrus.cli.cluster;
 
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
-import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.Confirmation;
 import io.walrus.cli.output.EntryWriter;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.report.MissingSegments;
@@ -14,25 +11,19 @@ import io.walrus.report.ReportJson;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cluster accept-loss [TOPIC]}. */
 @CommandLine.Command(
         name = "accept-loss",
         description =
                 "Give up the segments that no node can supply, so that their topics and groups work again.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "A dead node that is still a member may return, so its segments are not missing. Give them up with 'walrus node remove --force'."
         })
-final class ClusterAcceptLossCommand implements Runnable {
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
 
     @Parameters(
             arity = "0..1",
@@ -51,11 +42,12 @@ final class ClusterAcceptLossCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
         String topics =
-                topic == null ? LossCommand.ALL : WalrusCommand.topicOrPartition(command, topic);
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        ServerConnection connection = root.connect(command, server);
+                topic == null
+                        ? LossCommand.ALL
+                        : WalrusCommand.topicOrPartition(commandLine(), topic);
+        WalrusCommand root = root();
+        ServerConnection connection = connect();
         MissingSegments missing = ask(connection, new LossCommand.Missing(topics));
         int count = missing.count();
         int others =
@@ -99,7 +91,10 @@ final class ClusterAcceptLossCommand implements Runnable {
             root.note("This was a dry run, so nothing was given up.");
             return;
         }
-        confirm(root, request.segmentsMax());
+        if (!isConfirmed) {
+            String segments = counted(request.segmentsMax());
+            confirm("give up " + segments, "gives up " + segments, "nothing was given up");
+        }
         root.note("Gave up " + counted(ask(connection, request).count()) + ".");
     }
 
@@ -107,21 +102,6 @@ final class ClusterAcceptLossCommand implements Runnable {
         return ReportJson.read(
                 ServerConnection.json((Reply.Json) connection.call(request)),
                 MissingSegments.class);
-    }
-
-    private void confirm(WalrusCommand root, int count) {
-        if (isConfirmed) {
-            return;
-        }
-        if (!root.streams().inIsTerminal()) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(),
-                    "nothing was changed; add --yes to give up " + counted(count));
-        }
-        if (!Confirmation.isGiven(
-                root.streams(), "This gives up " + counted(count) + " and cannot be undone.")) {
-            throw new CliFailure(ExitCode.REFUSED, "nothing was given up");
-        }
     }
 
     private static String describe(MissingSegments.Segment segment) {

@@ -1,8 +1,8 @@
 package io.walrus.cli.cluster;
 
-import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.command.ServerCommand;
+import io.walrus.cli.command.Subcommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.retention.ClusterRetentionCommand;
 import io.walrus.protocol.Command;
@@ -11,15 +11,11 @@ import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
 import java.util.function.Function;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cluster …}: how the cluster stands. */
 @CommandLine.Command(
         name = "cluster",
         description = "Inspect the cluster, set its defaults, upgrade it, and give up lost data.",
-        mixinStandardHelpOptions = true,
         subcommands = {
             ClusterInfoCommand.class,
             ClusterHealthCommand.class,
@@ -30,39 +26,23 @@ import picocli.CommandLine.Spec;
             ClusterUpgradeCommand.class,
             ClusterAcceptLossCommand.class
         })
-public final class ClusterCommand implements Runnable {
-
-    @ParentCommand private WalrusCommand root;
-    @Spec private CommandSpec spec;
-
-    WalrusCommand root() {
-        return root;
-    }
+public final class ClusterCommand extends Subcommand.Parent {
 
     /** Shows METRICS as it came, or as a table. */
-    void showMetrics(
-            CommandSpec command,
-            ServerOptions server,
-            OutputFormat format,
-            Function<MetricsReport, String> table) {
-        var metrics =
-                (Reply.Json)
-                        root.connect(command.commandLine(), server).call(new Command.Metrics());
-        root.writeLine(
+    static void showMetrics(
+            ServerCommand command, OutputFormat format, Function<MetricsReport, String> table) {
+        var metrics = (Reply.Json) command.connect().call(new Command.Metrics());
+        String text =
                 format == OutputFormat.JSON
                         ? metrics.text()
                         : table.apply(
                                 ReportJson.read(
-                                        ServerConnection.json(metrics), MetricsReport.class)));
+                                        ServerConnection.json(metrics), MetricsReport.class));
+        command.root().writeLine(text);
     }
 
     /** A node's role, and whether it is being emptied. */
     static String roleOf(MetricsReport cluster, int node, String role) {
         return cluster.draining().contains(node) ? role + ", draining" : role;
-    }
-
-    @Override
-    public void run() {
-        throw WalrusCommand.subcommandMissing(spec);
     }
 }

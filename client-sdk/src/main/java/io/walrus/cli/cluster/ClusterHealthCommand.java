@@ -1,6 +1,6 @@
 package io.walrus.cli.cluster;
 
-import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
@@ -15,34 +15,26 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cluster health}. */
 @CommandLine.Command(
         name = "health",
         description =
                 "Check every node, topic and partition, and report whether the cluster is healthy.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "The verdict is healthy, degraded or failing. The exit code is 1 if the cluster is failing,"
                     + " a node is down or cannot write, or a repair has stalled. It is 0 for a degraded"
                     + " cluster in which every node works."
         })
-final class ClusterHealthCommand implements Callable<Integer> {
-
-    @ParentCommand private ClusterCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+final class ClusterHealthCommand extends ServerCommand implements Callable<Integer> {
 
     @Mixin private FormatOption output;
 
     @Override
     public Integer call() {
-        ClusterHealth health = ClusterHealth.ask(group.root().connect(spec.commandLine(), server));
-        group.root().writeLine(output.format() == OutputFormat.JSON ? json(health) : table(health));
+        ClusterHealth health = ClusterHealth.ask(connect());
+        root().writeLine(output.format() == OutputFormat.JSON ? json(health) : table(health));
         return health.passes() ? ExitCode.OK : ExitCode.REFUSED;
     }
 

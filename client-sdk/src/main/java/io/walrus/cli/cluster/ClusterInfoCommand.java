@@ -1,6 +1,6 @@
 package io.walrus.cli.cluster;
 
-import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
@@ -8,22 +8,13 @@ import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
 import java.util.List;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cluster info}. */
 @CommandLine.Command(
         name = "info",
-        description = "Show a summary of the cluster, as seen by the node at --addr.",
-        mixinStandardHelpOptions = true)
-final class ClusterInfoCommand implements Runnable {
-
-    @ParentCommand private ClusterCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+        description = "Show a summary of the cluster, as seen by the node at --addr.")
+final class ClusterInfoCommand extends ServerCommand implements Runnable {
 
     @Option(
             names = {"-o", "--output", "--format"},
@@ -35,7 +26,7 @@ final class ClusterInfoCommand implements Runnable {
 
     @Override
     public void run() {
-        group.showMetrics(spec, server, format, this::table);
+        ClusterCommand.showMetrics(this, format, this::table);
     }
 
     private String table(MetricsReport cluster) {
@@ -65,8 +56,7 @@ final class ClusterInfoCommand implements Runnable {
         if (!kafka.isEmpty()) {
             table.row("kafka bootstrap", String.join(",", kafka));
         }
-        ClusterHealth.verdictIn(
-                        group.root().connect(spec.commandLine(), server).ask(new Command.Health()))
+        ClusterHealth.verdictIn(connect().ask(new Command.Health()))
                 .ifPresent(
                         verdict -> {
                             verdict.featureLevel()

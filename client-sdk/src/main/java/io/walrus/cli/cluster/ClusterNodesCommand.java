@@ -1,6 +1,6 @@
 package io.walrus.cli.cluster;
 
-import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.report.MetricsReport;
@@ -14,23 +14,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cluster nodes}. */
 @CommandLine.Command(
         name = "nodes",
         description =
-                "List the nodes with their addresses, roles, zones, disk usage and metadata replication progress.",
-        mixinStandardHelpOptions = true)
-final class ClusterNodesCommand implements Runnable {
-
-    @ParentCommand private ClusterCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+                "List the nodes with their addresses, roles, zones, disk usage and metadata replication progress.")
+final class ClusterNodesCommand extends ServerCommand implements Runnable {
 
     @Option(
             names = {"-o", "--output", "--format"},
@@ -42,7 +33,7 @@ final class ClusterNodesCommand implements Runnable {
 
     @Override
     public void run() {
-        group.showMetrics(spec, server, format, ClusterNodesCommand::table);
+        ClusterCommand.showMetrics(this, format, ClusterNodesCommand::table);
     }
 
     private static String table(MetricsReport cluster) {

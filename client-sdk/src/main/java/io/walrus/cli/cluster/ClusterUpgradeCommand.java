@@ -1,11 +1,10 @@
 package io.walrus.cli.cluster;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.Confirmation;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
@@ -20,25 +19,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cluster upgrade}. */
 @CommandLine.Command(
         name = "upgrade",
         description = "Raise the cluster's feature level, which enables the features of a release.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Restart every node with the new version first. The upgrade needs no further restart, and it cannot be undone."
         })
-final class ClusterUpgradeCommand implements Runnable {
+final class ClusterUpgradeCommand extends ServerCommand implements Runnable {
     /** The lower levels have no command of their own, and are reached by using them. */
     private static final int TARGET_MIN = 5;
 
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private FormatOption output;
 
     @Option(
@@ -57,22 +51,21 @@ final class ClusterUpgradeCommand implements Runnable {
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        ServerConnection connection = connect();
         FeatureLevels levels = levelsOf(connection);
         int target = targetIn(levels);
         boolean isJson = output.format() == OutputFormat.JSON;
         boolean isUpgraded = false;
         if (!isJson) {
-            root.writeLine(plan(levels, target));
+            root().writeLine(plan(levels, target));
         }
         try {
-            isUpgraded = upgrade(root, connection, levels, target);
+            isUpgraded = upgrade(root(), connection, levels, target);
         } finally {
             if (isJson) {
                 FeatureLevels now = isUpgraded ? levelsOf(connection) : levels;
                 JsonObject json = ReportJson.write(now).put("target", target);
-                root.writeLine(json.put("upgraded", isUpgraded).encode());
+                root().writeLine(json.put("upgraded", isUpgraded).encode());
             }
         }
     }
@@ -99,8 +92,7 @@ final class ClusterUpgradeCommand implements Runnable {
             return newest;
         }
         if (to != levels.current() && (to < oldest || to > newest)) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(),
+            throw usageError(
                     "--to must be %s, got %d; the cluster is at feature level %d%s"
                             .formatted(
                                     oldest == newest ? newest : "from " + oldest + " to " + newest,
@@ -182,26 +174,15 @@ final class ClusterUpgradeCommand implements Runnable {
             root.note("This was a dry run, so nothing was changed.");
             return false;
         }
-        confirm(root, target);
+        if (!isConfirmed) {
+            confirm(
+                    "move to feature level " + target,
+                    "moves the cluster to feature level " + target,
+                    "nothing was changed");
+        }
         connection.call(new Command.Upgrade(target));
         root.note("The cluster is now at feature level " + target + ".");
         return true;
-    }
-
-    private void confirm(WalrusCommand root, int target) {
-        if (isConfirmed) {
-            return;
-        }
-        if (!root.streams().inIsTerminal()) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(),
-                    "nothing was changed; add --yes to move to feature level " + target);
-        }
-        String consequence =
-                "This moves the cluster to feature level " + target + " and cannot be undone.";
-        if (!Confirmation.isGiven(root.streams(), consequence)) {
-            throw refused("nothing was changed");
-        }
     }
 
     private static CliFailure refused(String why) {

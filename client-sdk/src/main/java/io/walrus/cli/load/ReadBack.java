@@ -35,7 +35,10 @@ public final class ReadBack {
         }
     }
 
-    /** Reads several partitions, one after the other, each from its own place to its end. */
+    /**
+     * Reads several partitions, one after the other, each from its own place to its end. The future
+     * completes on the caller's context.
+     */
     public static Future<LoadFindings> run(
             WalrusClient client, Map<String, Place> starts, SentEntries account) {
         ReadBack readBack = new ReadBack(account);

@@ -3,9 +3,10 @@ package io.walrus.cli.transfer;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.walrus.cli.command.ChangeOptions;
+import io.walrus.cli.command.ServerCommand;
+import io.walrus.cli.command.Subcommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.AtomicFile;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
@@ -33,10 +34,8 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code walrus node set-aside}: the entries that a returning node has, and the cluster has lost.
@@ -47,7 +46,6 @@ import picocli.CommandLine.Spec;
             "List, export or delete the lost entries that the node at --addr still has.",
             "A node that returns after a loss sets aside the entries that the cluster cannot take back. It keeps them until you delete them, or until their segment is removed from its topic."
         },
-        mixinStandardHelpOptions = true,
         subcommands = {
             SetAsideCommand.ListCopies.class,
             SetAsideCommand.Export.class,
@@ -55,34 +53,21 @@ import picocli.CommandLine.Spec;
         })
 // picocli sets the fields.
 @SuppressWarnings("NullAway.Init")
-public final class SetAsideCommand implements Runnable {
+public final class SetAsideCommand extends Subcommand.Parent {
     private static final String TOPIC = "A topic, or one of its partitions, as in orders@2.";
 
-    @Spec private CommandSpec spec;
-
-    @Override
-    public void run() {
-        throw WalrusCommand.subcommandMissing(spec);
-    }
-
     /** What the subcommands have in common. */
-    abstract static class OnCopies implements Runnable {
-        @Spec CommandSpec spec;
-        @Mixin private ServerOptions server;
+    abstract static class OnCopies extends ServerCommand implements Runnable {
         ServerConnection connection;
-
-        WalrusCommand root() {
-            return WalrusCommand.rootOf(spec);
-        }
 
         /** Connects, and returns the node's copies of a topic, or of all topics for null. */
         List<Copy> copiesOf(@Nullable String topic) {
-            CommandLine command = spec.commandLine();
+            CommandLine command = commandLine();
             String topics =
                     topic == null
                             ? LossCommand.ALL
                             : WalrusCommand.topicOrPartition(command, topic);
-            connection = root().connectToOneNode(command, server);
+            connection = connectToOneNode();
             var copies = new ArrayList<Copy>();
             SetAsideList page;
             do {
@@ -100,8 +85,7 @@ public final class SetAsideCommand implements Runnable {
     @CommandLine.Command(
             name = "list",
             description = "List the segments of which the node has set entries aside.",
-            footer = {"", "OFFSETS also counts transaction markers, aborted records and holes."},
-            mixinStandardHelpOptions = true)
+            footer = {"", "OFFSETS also counts transaction markers, aborted records and holes."})
     static final class ListCopies extends OnCopies {
         @Mixin private FormatOption output;
 
@@ -130,8 +114,7 @@ public final class SetAsideCommand implements Runnable {
 
     @CommandLine.Command(
             name = "export",
-            description = "Write a topic's set-aside entries to a file for 'walrus topic import'.",
-            mixinStandardHelpOptions = true)
+            description = "Write a topic's set-aside entries to a file for 'walrus topic import'.")
     static final class Export extends OnCopies {
         @Parameters(index = "0", paramLabel = "TOPIC", description = TOPIC)
         private String topic;
@@ -166,7 +149,7 @@ public final class SetAsideCommand implements Runnable {
                 if (file.equals("-")) {
                     write(copies, root().streams().out());
                 } else {
-                    writeFile(copies, root().file(spec.commandLine(), file));
+                    writeFile(copies, root().file(commandLine(), file));
                 }
             } catch (IOException failure) {
                 throw file.equals("-")
@@ -256,8 +239,7 @@ public final class SetAsideCommand implements Runnable {
 
     @CommandLine.Command(
             name = "delete",
-            description = "Permanently delete a topic's set-aside entries from the node.",
-            mixinStandardHelpOptions = true)
+            description = "Permanently delete a topic's set-aside entries from the node.")
     static final class Delete extends OnCopies {
         @Parameters(paramLabel = "TOPIC", description = TOPIC)
         private String topic;
@@ -287,8 +269,7 @@ public final class SetAsideCommand implements Runnable {
 
         private void confirm() {
             if (!change.isConfirmed() && !change.asks(root())) {
-                throw new CommandLine.ParameterException(
-                        spec.commandLine(),
+                throw usageError(
                         "nothing was changed; add --yes to delete these entries permanently");
             }
             change.confirm(
