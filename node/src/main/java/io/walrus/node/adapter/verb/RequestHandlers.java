@@ -20,7 +20,7 @@ import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.operation.read.EntryCounter;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.topic.TopicChanges;
-import io.walrus.node.operation.transaction.Transactions;
+import io.walrus.node.operation.transaction.TransactionLinks;
 import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.operation.wait.Watches;
 import io.walrus.node.plane.Consequences;
@@ -288,11 +288,11 @@ public final class RequestHandlers {
                                 request, transactions.unfinished(topic, it), reply -> reply));
         onLeader(
                 TransactionCommand.Status.class,
-                Transactions.STATUS,
+                TransactionLinks.STATUS,
                 (topic, it) -> Future.fromCompletionStage(transactions.status(topic)));
         onLeader(
                 TransactionCommand.Check.class,
-                Transactions.STATUS,
+                TransactionLinks.STATUS,
                 (topic, it) -> Future.fromCompletionStage(transactions.check(topic)));
         onLeader(
                 TransactionCommand.Call.class,

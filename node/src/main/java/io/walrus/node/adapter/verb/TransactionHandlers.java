@@ -4,13 +4,18 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.append.PartitionTransactions;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.cursor.NamedCursors;
+import io.walrus.node.operation.transaction.CoordinatorRequest;
 import io.walrus.node.operation.transaction.Participant;
+import io.walrus.node.operation.transaction.TransactionLinks;
 import io.walrus.node.operation.transaction.TransactionReport;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.operation.transaction.participant.PartitionStatus;
+import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.plane.DataPlane;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.Scheduler;
@@ -20,7 +25,9 @@ import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -146,7 +153,14 @@ public final class TransactionHandlers {
     }
 
     CompletionStage<Reply> call(TopicMetadata topic, TransactionCommand.Call call) {
-        return transactions.answer(topic, call);
+        Optional<RefusedException> mismatch = CoordinatorTopic.TRANSACTIONS.mismatch(topic);
+        if (mismatch.isPresent()) {
+            return CompletableFuture.failedStage(mismatch.get());
+        }
+        return CompletableFuture.completedStage(call.entries().get(0))
+                .thenApply(json -> TransactionJson.decode(json, CoordinatorRequest.class))
+                .thenCompose(request -> transactions.answer(topic, request))
+                .thenApply(TransactionLinks.resultOf(Object.class)::encode);
     }
 
     CompletionStage<Void> mark(TopicMetadata topic, TransactionCommand.Mark mark) {

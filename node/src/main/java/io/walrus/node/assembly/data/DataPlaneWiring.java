@@ -32,6 +32,7 @@ import io.walrus.node.operation.read.EntryCounter;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.read.TopicReads;
 import io.walrus.node.operation.topic.TopicChanges;
+import io.walrus.node.operation.transaction.TransactionLinks;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.operation.wait.Waiters;
@@ -230,7 +231,7 @@ public final class DataPlaneWiring {
         this.coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
         this.transactions =
                 new Transactions(
-                        router,
+                        new TransactionLinks(router, participants, partitionTransactions::status),
                         dataPlane,
                         metadata,
                         coordinators,

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
     @JsonSubTypes.Type(value = CoordinatorRequest.Pause.class, name = "pause"),
     @JsonSubTypes.Type(value = CoordinatorRequest.AwaitCommits.class, name = "await_commits")
 })
-sealed interface CoordinatorRequest {
+public sealed interface CoordinatorRequest {
 
     /** Matches whichever transaction an epoch has. */
     long ANY = 0;

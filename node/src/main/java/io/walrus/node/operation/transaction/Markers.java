@@ -4,8 +4,6 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.plane.DataPlane;
-import io.walrus.node.plane.ReplyCodecs;
-import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
@@ -14,9 +12,7 @@ import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.TransactionCommand;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,13 +27,17 @@ final class Markers {
 
     private static final System.Logger LOG = System.getLogger(Markers.class.getName());
 
-    private final Router router;
+    private final TransactionLinks links;
     private final DataPlane plane;
     private final MetadataService metadata;
     private final Retry retry;
 
-    Markers(Router router, DataPlane plane, MetadataService metadata, Scheduler scheduler) {
-        this.router = router;
+    Markers(
+            TransactionLinks links,
+            DataPlane plane,
+            MetadataService metadata,
+            Scheduler scheduler) {
+        this.links = links;
         this.plane = plane;
         this.metadata = metadata;
         this.retry = new Retry(scheduler, 50, 2_000);
@@ -68,10 +68,7 @@ final class Markers {
             return CompletableFuture.completedStage(null);
         }
         return cursor == null
-                ? call(
-                        topic,
-                        new TransactionCommand.Mark(
-                                topic.name(), marker.transaction(), marker.commits()))
+                ? links.mark(topic, marker)
                 : move(
                         topic,
                         cursor,
@@ -82,13 +79,8 @@ final class Markers {
     private CompletionStage<Void> move(
             StoredTopic topic, Participant.Cursor cursor, LongSupplier target) {
         return locate(topic, target)
-                .thenCompose(place -> commit(topic, cursor.name(), place))
+                .thenCompose(place -> plane.commitCursor(topic, cursor.name(), place))
                 .exceptionallyCompose(failure -> skipIfFinal(topic, cursor.name(), failure));
-    }
-
-    private CompletionStage<Void> commit(StoredTopic topic, String cursor, CursorPosition place) {
-        return call(
-                topic, new Command.Commit(topic.name(), cursor, place.segment(), place.offset()));
     }
 
     private static CompletionStage<Void> skipIfFinal(
@@ -115,9 +107,5 @@ final class Markers {
         CompletionStage<CursorPosition> found = plane.locate(topic, Math.max(start, offset));
         return found.handle((place, failure) -> target.getAsLong() < offset)
                 .thenCompose(hasFallen -> hasFallen ? locate(topic, target) : found);
-    }
-
-    private CompletionStage<Void> call(StoredTopic topic, Command.OnTopic command) {
-        return router.call(topic, command, ReplyCodecs.DONE);
     }
 }

@@ -10,19 +10,13 @@ import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.node.operation.topic.StateReplicas;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.operation.transaction.participant.PartitionStatus;
-import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.plane.DataPlane;
-import io.walrus.node.plane.ReplyCodec;
-import io.walrus.node.plane.ReplyCodecs;
-import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
-import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.Arrays;
 import java.util.List;
@@ -50,33 +44,30 @@ public final class Transactions implements Participants.Coordinators {
     /** Part of the stored format, because it determines where an id's state is. */
     public static final int COORDINATORS = 3;
 
-    /** The reply to TXSTATE. */
-    public static final ReplyCodec<PartitionStatus> STATUS = codecOf(PartitionStatus.class);
-
     private static final List<String> TOPICS =
             IntStream.range(0, COORDINATORS)
                     .mapToObj(index -> TopicName.ofPartition(TopicKind.TRANSACTIONS_TOPIC, index))
                     .toList();
 
-    private final Router router;
+    private final TransactionLinks links;
     private final DataPlane plane;
     private final MetadataService metadata;
     private final LocalCoordinators local;
 
     public Transactions(
-            Router router,
+            TransactionLinks links,
             DataPlane plane,
             MetadataService metadata,
             CoordinatorRuntime runtime,
             Scheduler scheduler,
             LongSupplier clockMillis) {
-        this.router = router;
+        this.links = links;
         this.plane = plane;
         this.metadata = metadata;
         this.local =
                 new LocalCoordinators(
                         runtime,
-                        new Markers(router, plane, metadata, scheduler),
+                        new Markers(links, plane, metadata, scheduler),
                         metadata::view,
                         scheduler,
                         clockMillis);
@@ -236,7 +227,7 @@ public final class Transactions implements Participants.Coordinators {
         StoredTopic topic = StoredTopic.of(partition);
         // The leader of a partition without transactions may be too old to know TXSTATE.
         return partition.transactions().isPresent()
-                ? router.call(topic, new TransactionCommand.Status(topic.name()), STATUS)
+                ? links.status(topic)
                 : plane.offsets(topic)
                         .thenApply(all -> PartitionStatus.allStable(all.start(), all.end()));
     }
@@ -280,22 +271,9 @@ public final class Transactions implements Participants.Coordinators {
                 .exceptionally(failure -> List.of());
     }
 
-    /** Answers TXCALL on the leader of a partition of the internal topic. */
-    public CompletionStage<Reply> answer(TopicMetadata topic, TransactionCommand.Call call) {
-        if (topic.kind() != TopicKind.TRANSACTIONS) {
-            return CompletableFuture.failedStage(
-                    new RefusedException(
-                            ErrorCode.BAD_REQUEST,
-                            "expected a partition of %s, got %s"
-                                    .formatted(TopicKind.TRANSACTIONS_TOPIC, topic.name())));
-        }
-        return CompletableFuture.completedStage(call.entries().get(0))
-                .thenCompose(
-                        json ->
-                                local.answer(
-                                        topic,
-                                        TransactionJson.decode(json, CoordinatorRequest.class)))
-                .thenApply(value -> TransactionJson.toReply(List.of(value)));
+    /** Runs another node's request on the leader of a partition of the internal topic. */
+    public CompletionStage<?> answer(TopicMetadata own, CoordinatorRequest request) {
+        return local.answer(own, request);
     }
 
     private <T> CompletionStage<T> call(
@@ -314,7 +292,7 @@ public final class Transactions implements Participants.Coordinators {
         Function<Throwable, CompletionStage<T>> routeIfMoved =
                 failure ->
                         Refusals.from(failure).code() == ErrorCode.NO_LEADER
-                                ? route(topic, request, type)
+                                ? links.call(topic, request, type, local)
                                 : CompletableFuture.failedStage(failure);
         return local.loaded(topic)
                 .map(
@@ -322,15 +300,7 @@ public final class Transactions implements Participants.Coordinators {
                                 here.answer(request)
                                         .thenApply(type::cast)
                                         .exceptionallyCompose(routeIfMoved))
-                .orElseGet(() -> route(topic, request, type));
-    }
-
-    /** The reply is an array of one value, because a bare number is not a valid reply. */
-    private <T> CompletionStage<T> route(String topic, CoordinatorRequest request, Class<T> type) {
-        var call = new TransactionCommand.Call(topic, List.of(TransactionJson.encode(request)));
-        return router.call(call, ReplyCodecs.VERBATIM)
-                .thenApply(reply -> (Object[]) TransactionJson.fromReply(reply, type.arrayType()))
-                .thenApply(values -> type.cast(values[0]));
+                .orElseGet(() -> links.call(topic, request, type, local));
     }
 
     /** The internal topic does not exist until the first producer needs it. */
@@ -341,10 +311,5 @@ public final class Transactions implements Participants.Coordinators {
                         Refusals.from(failure).code() == ErrorCode.NO_TOPIC
                                 ? CompletableFuture.completedStage(fallback.get())
                                 : CompletableFuture.failedStage(failure));
-    }
-
-    private static <T> ReplyCodec<T> codecOf(Class<T> type) {
-        return new ReplyCodec<>(
-                TransactionJson::toReply, reply -> TransactionJson.fromReply(reply, type));
     }
 }
