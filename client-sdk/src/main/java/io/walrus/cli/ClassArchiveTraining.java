@@ -1,8 +1,11 @@
 package io.walrus.cli;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.fastpath.FastPathRequest;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.report.ReportJson;
+import io.walrus.report.TopicState;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.channels.SocketChannel;
@@ -20,7 +23,7 @@ final class ClassArchiveTraining {
     /** The code that a command reaches only once it connects. */
     private static final Pattern NETWORK_CLASSES =
             Pattern.compile(
-                    "(io/walrus/(cli(/\\w+)?|client|protocol|text)|io/vertx/core/(net|net/impl|net/impl/tcp|buffer/impl|json|json/jackson|impl/future|internal/concurrent)"
+                    "(io/walrus/(cli(/\\w+)?|client|protocol|report|text)|io/vertx/core/(net|net/impl|net/impl/tcp|buffer/impl|json|json/jackson|impl/future|internal/concurrent)"
                             + "|io/netty/(bootstrap|buffer|resolver|channel|channel/nio|channel/socket|channel/socket/nio|channel/group|util|util/concurrent))/[\\w$]+\\.class");
 
     private ClassArchiveTraining() {}
@@ -30,6 +33,7 @@ final class ClassArchiveTraining {
         CliStreams streams = CliStreams.ofProcess(Map.of());
         WalrusCommandLine.create(streams).parseArgs("put", "topic", "data", "--timeout", "1s");
         new ServerConnection(new WalrusClientOptions()).close();
+        ReportJson.read(new JsonObject("{}"), TopicState.class);
         SocketChannel.open().close();
         new Socket().close();
         FastPathRequest.of(new String[] {"put", "topic", "data"}, streams.argumentCharset())

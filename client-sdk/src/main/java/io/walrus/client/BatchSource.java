@@ -2,12 +2,12 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
+import io.walrus.report.TopicState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -131,7 +131,7 @@ final class BatchSource {
         if (from.segment() == next.segment()) {
             return Future.succeededFuture(next.offset() - from.offset());
         }
-        return client.state(topic)
+        return client.topicState(topic)
                 .map(
                         state -> {
                             long entries = next.offset();
@@ -143,12 +143,9 @@ final class BatchSource {
                         });
     }
 
-    private static long count(JsonObject state, int segment) {
-        String key = Integer.toString(segment);
-        return state.getJsonObject("removed_segments", new JsonObject())
-                .getLong(
-                        key,
-                        state.getJsonObject("sealed_segments", new JsonObject()).getLong(key, 0L));
+    private static long count(TopicState state, int segment) {
+        return state.removedSegments()
+                .getOrDefault(segment, state.sealedSegments().getOrDefault(segment, 0L));
     }
 
     /** Where a reader with these options begins. */
@@ -211,13 +208,12 @@ final class BatchSource {
     }
 
     private Future<FoundEntries> afterTheLast(Place place) {
-        return client.state(topic)
+        return client.topicState(topic)
                 .map(state -> FoundEntries.of(List.of(), nextPlace(state, place)));
     }
 
-    private static Place nextPlace(JsonObject state, Place place) {
-        JsonObject sealed = state.getJsonObject("sealed_segments", new JsonObject());
-        Long count = sealed.getLong(Integer.toString(place.segment()));
+    private static Place nextPlace(TopicState state, Place place) {
+        Long count = state.sealedSegments().get(place.segment());
         boolean isReadToItsEnd = count != null && place.offset() >= count;
         return isReadToItsEnd ? new Place(place.segment() + 1, 0) : place;
     }

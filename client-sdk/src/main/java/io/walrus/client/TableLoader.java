@@ -4,13 +4,13 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
-import io.vertx.core.json.JsonObject;
 import io.walrus.client.VerbClient.StableOffsets;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
+import io.walrus.report.TopicState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -87,11 +87,11 @@ final class TableLoader implements TableReadAhead.Owner {
      * @param state the topic's STATE, whose id binds the loader to that topic
      */
     TableLoader(
-            Context context, VerbClient client, String topic, JsonObject state, TableRows rows) {
+            Context context, VerbClient client, String topic, TopicState state, TableRows rows) {
         this.context = context;
         this.client = client;
         this.topic = topic;
-        this.topicId = state.getLong("topic_id", 0L);
+        this.topicId = state.topicId();
         this.rows = rows;
         this.reader =
                 client.reader(
@@ -234,14 +234,13 @@ final class TableLoader implements TableReadAhead.Owner {
 
     /** Asks each partition's leader, because another node may not know of the latest append. */
     private Future<Map<Integer, StableOffsets>> offsets() {
-        return client.state(topic)
+        return client.topicState(topic)
                 .compose(
                         state -> {
-                            JsonObject settings = state.getJsonObject("settings", JsonObject.of());
-                            tombstoneMillis = ConfigCommand.tombstoneMillisIn(settings.getMap());
+                            tombstoneMillis = ConfigCommand.tombstoneMillisIn(state.settings());
                             boolean isOne = TopicName.hasPartition(topic);
                             int first = Partition.of(topic).index();
-                            int end = isOne ? first + 1 : state.getInteger("partitions", 1);
+                            int end = isOne ? first + 1 : Math.max(1, state.partitions());
                             var ranges = new HashMap<Integer, StableOffsets>();
                             var requests = new ArrayList<Future<?>>();
                             for (int next = first; next < end; next++) {

@@ -2,12 +2,13 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.report.PartitionStatus;
+import io.walrus.report.ReportJson;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -42,13 +43,10 @@ final class TableReadAhead {
     private record Snapshot(long end, Map<Long, Long> open) {
 
         static Snapshot of(Reply reply) {
-            var status = new JsonObject(((Reply.Json) reply).text());
+            PartitionStatus status = ReportJson.read(VerbClient.json(reply), PartitionStatus.class);
             var open = new HashMap<Long, Long>();
-            for (Object item : status.getJsonArray("open")) {
-                var one = (JsonObject) item;
-                open.put(one.getLong("transaction"), one.getLong("offset"));
-            }
-            return new Snapshot(status.getLong("end"), open);
+            status.open().forEach(one -> open.put(one.transaction(), one.offset()));
+            return new Snapshot(status.end(), open);
         }
 
         /** The first offset at which a later snapshot may have a record that this one lacks. */

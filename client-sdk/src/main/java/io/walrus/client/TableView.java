@@ -6,9 +6,9 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.report.TopicState;
 import java.util.AbstractCollection;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
@@ -89,7 +89,7 @@ public final class TableView {
             Context context,
             VerbClient client,
             String topic,
-            JsonObject state,
+            TopicState state,
             TableViewOptions options) {
         this.context = context;
         this.topic = topic;
@@ -105,7 +105,7 @@ public final class TableView {
                 context,
                 () ->
                         RetryPolicy.REPEATABLE
-                                .retry(context.owner(), () -> client.state(topic))
+                                .retry(context.owner(), () -> client.topicState(topic))
                                 .map(state -> new TableView(context, client, topic, state, options))
                                 .compose(TableView::load)
                                 .onComplete(opened));

@@ -15,6 +15,8 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;
+import io.walrus.report.GroupReport;
+import io.walrus.report.ReportJson;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -462,6 +464,11 @@ public final class TopicGroup {
      */
     public Future<JsonObject> state() {
         return ask(stateCommand(), TopicGroup::json);
+    }
+
+    /** Returns the same as {@link #state}, as a record. */
+    public Future<GroupReport> report() {
+        return state().map(json -> ReportJson.read(json, GroupReport.class));
     }
 
     private GroupCommand.State stateCommand() {

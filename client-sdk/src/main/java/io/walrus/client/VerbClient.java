@@ -20,6 +20,8 @@ import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
+import io.walrus.report.PartitionStatus;
+import io.walrus.report.ReportJson;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -293,10 +295,10 @@ final class VerbClient implements WalrusClient {
      * @param isHeldBack whether the partition has entries after it
      */
     record StableOffsets(long start, long end, boolean isHeldBack) {
-        static StableOffsets of(JsonObject status) {
-            long stable = status.getLong("stable");
+        static StableOffsets of(JsonObject json) {
+            PartitionStatus status = ReportJson.read(json, PartitionStatus.class);
             return new StableOffsets(
-                    status.getLong("start"), stable, stable < status.getLong("end"));
+                    status.start(), status.stable(), status.stable() < status.end());
         }
     }
 
@@ -429,8 +431,7 @@ final class VerbClient implements WalrusClient {
                     var places = new TreeMap<String, Place>();
                     JsonObject json = json(reply);
                     for (String name : json.fieldNames()) {
-                        JsonObject at = json.getJsonObject(name);
-                        places.put(name, new Place(at.getInteger("segment"), at.getLong("offset")));
+                        places.put(name, ReportJson.read(json.getJsonObject(name), Place.class));
                     }
                     return places;
                 });
@@ -631,7 +632,7 @@ final class VerbClient implements WalrusClient {
                 : nothing(reply);
     }
 
-    private static JsonObject json(Reply reply) {
+    static JsonObject json(Reply reply) {
         return reply instanceof Reply.Json json ? new JsonObject(json.text()) : unexpected(reply);
     }
 

@@ -16,12 +16,14 @@ import io.walrus.protocol.Retention;
 import io.walrus.protocol.SetAsideRequest;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.report.Excess;
 import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.MissingSegments;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ServerInfo;
 import io.walrus.report.SetAsideList;
+import io.walrus.report.TopicState;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -264,7 +266,7 @@ public interface WalrusClient {
     /** Returns the topic offsets that a partition retains. */
     default Future<OffsetRange> offsets(String topic) {
         return acceptedJson(new RecordCommand.Offsets(topic))
-                .map(range -> new OffsetRange(range.getLong("start"), range.getLong("end")));
+                .map(range -> ReportJson.read(range, OffsetRange.class));
     }
 
     /** Returns the topic offset of a place. Entries are numbered from 0 in each partition. */
@@ -297,7 +299,7 @@ public interface WalrusClient {
 
     /** Returns the number of partitions of a topic. */
     default Future<Integer> partitions(String topic) {
-        return state(topic).map(state -> state.getInteger("partitions", 1));
+        return topicState(topic).map(state -> Math.max(1, state.partitions()));
     }
 
     /**
@@ -475,6 +477,11 @@ public interface WalrusClient {
         return acceptedJson(new Command.Excess(topic, Optional.of(rule)));
     }
 
+    /** Returns the same as {@link #previewRetention}, as a record. */
+    default Future<Excess> retentionExcess(String topic, Retention rule) {
+        return previewRetention(topic, rule).map(json -> ReportJson.read(json, Excess.class));
+    }
+
     /**
      * Creates a write stream that appends to the topic, with the default options. It applies
      * back-pressure based on the number of unacknowledged bytes.
@@ -543,6 +550,11 @@ public interface WalrusClient {
      * Returns the state of a topic, including its segments, their leaders and their entry counts.
      */
     Future<JsonObject> state(String topic);
+
+    /** Returns the same as {@link #state}, as a record. */
+    default Future<TopicState> topicState(String topic) {
+        return state(topic).map(json -> ReportJson.read(json, TopicState.class));
+    }
 
     /** Returns the state of the cluster, as seen by the node that handles the request. */
     Future<JsonObject> metrics();

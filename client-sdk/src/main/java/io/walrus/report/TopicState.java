@@ -1,20 +1,42 @@
 package io.walrus.report;
 
+import io.walrus.report.ReportJson.OmitEmpty;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.OptionalLong;
 
-/** The segments and settings of a partition, which is the reply to {@code STATE}. */
+/**
+ * The segments and settings of a partition, which is the reply to {@code STATE}. For a topic with
+ * several partitions, it describes partition 0. The maps and lists of segments use segment numbers.
+ *
+ * @param topicId changes when the topic is deleted and created again
+ * @param lastSealedEntryOffset the topic offset after the sealed segments
+ * @param openSegmentEntries empty unless the node that answers leads the open segment
+ * @param sealedSegments the number of offsets in each sealed segment
+ * @param hasMarkers whether the partition has had transactions
+ * @param sealingSegments the leader of each segment that is still being sealed
+ * @param missingSegments the segments that no member holds, including those that were given up
+ * @param reads the delivery rule of the shared cursor
+ * @param replicas the nodes that hold each segment
+ * @param retention the rule that applies, which {@link io.walrus.protocol.Retention#parse} reads
+ * @param retentionOf whose rule that is: {@code topic} or {@code cluster}
+ * @param removedHoles how many offsets of the removed segments held no entry
+ * @param removedSegments the number of offsets in each recently removed segment
+ * @param partitions 0 if the node runs a release without partitions
+ * @param compression {@code on} or {@code off}; empty if the node cannot compress
+ * @param compaction {@code on}, {@code awaits_opt_in}, or empty
+ * @param partitionStates empty unless a whole topic with several partitions was requested
+ */
 public record TopicState(
         String topic,
         long topicId,
         int currentSegment,
         int leaderNode,
         long lastSealedEntryOffset,
-        Optional<Long> openSegmentEntries,
+        OptionalLong openSegmentEntries,
         Map<Integer, Long> sealedSegments,
-        Optional<Map<Integer, Compacted>> compactedSegments,
-        Optional<Boolean> hasMarkers,
+        @OmitEmpty Map<Integer, Compacted> compactedSegments,
+        @OmitEmpty boolean hasMarkers,
         Map<Integer, Integer> segmentLeaders,
         Map<Integer, String> segmentStates,
         Map<Integer, Integer> sealingSegments,
@@ -28,7 +50,7 @@ public record TopicState(
         String retention,
         String retentionOf,
         int firstSegment,
-        Optional<Long> removedHoles,
+        @OmitEmpty long removedHoles,
         Map<Integer, Long> removedSegments,
         int partitions,
         int partition,
@@ -36,8 +58,8 @@ public record TopicState(
         Start startPlace,
         Map<String, String> settings,
         String compression,
-        Optional<String> compaction,
-        Optional<List<Summary>> partitionStates) {
+        @OmitEmpty String compaction,
+        @OmitEmpty List<Summary> partitionStates) {
 
     /** What compaction has left of the topic offsets {@code [startOffset, endOffset)}. */
     public record Compacted(long startOffset, long endOffset, long records, long tombstones) {}
@@ -55,4 +77,21 @@ public record TopicState(
             long lastSealedEntryOffset,
             List<Integer> missingSegments,
             List<Integer> givenUpSegments) {}
+
+    /** A node of an earlier release omits the start, because it cannot remove entries. */
+    public TopicState {
+        currentSegment = Math.max(1, currentSegment);
+        firstSegment = Math.max(1, firstSegment);
+        startPlace = startPlace.segment() == 0 ? new Start(firstSegment, 0) : startPlace;
+    }
+
+    /** Returns whether compaction is enabled. */
+    public boolean isCompacted() {
+        return compaction.equals("on");
+    }
+
+    /** Returns whether transactions or compaction have left offsets without an entry. */
+    public boolean hasHoles() {
+        return hasMarkers || !compactedSegments.isEmpty();
+    }
 }

@@ -46,9 +46,8 @@ record ClusterHealth(
     /** Asks all nodes at once, by the addresses that the connected one knows. */
     static ClusterHealth ask(ServerConnection connection) {
         MetricsReport cluster =
-                ReportJson.read(
-                        ServerConnection.json((Reply.Json) connection.call(new Command.Metrics())),
-                        MetricsReport.class);
+                ServerConnection.report(
+                        connection.call(new Command.Metrics()), MetricsReport.class);
         List<NodeAnswer> nodes = askNodes(connection, cluster);
         ReplicaView replicas = replicas(cluster, nodes);
         HealthReport verdict =

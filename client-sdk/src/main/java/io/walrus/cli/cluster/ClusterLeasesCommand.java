@@ -1,13 +1,15 @@
 package io.walrus.cli.cluster;
 
 import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
+import io.walrus.report.ReportJson;
+import io.walrus.report.TopicState;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -38,42 +40,40 @@ final class ClusterLeasesCommand implements Runnable {
     @Override
     public void run() {
         ServerConnection connection = group.root().connect(spec.commandLine(), server);
-        Map<String, JsonObject> states =
+        Map<String, TopicState> states =
                 TopicStates.flatten(TopicStates.byTopic(connection, TopicStates.names(connection)));
         states.putAll(TopicStates.hidden(connection));
-        if (node != null) {
-            states.values().removeIf(state -> !node.equals(state.getInteger("leader_node")));
-        }
-        group.root().writeLine(output.format() == OutputFormat.JSON ? json(states) : table(states));
+        List<Lease> leases =
+                states.entrySet().stream()
+                        .map(one -> new Lease(one.getKey(), one.getValue()))
+                        .filter(lease -> node == null || node == lease.leader)
+                        .toList();
+        group.root().writeLine(output.format() == OutputFormat.JSON ? json(leases) : table(leases));
     }
 
-    private static String table(Map<String, JsonObject> states) {
+    /** The epoch is null if the server does not report it. */
+    private record Lease(int leader, String topic, int segment, Long epoch) {
+        Lease(String topic, TopicState state) {
+            this(
+                    state.leaderNode(),
+                    topic,
+                    state.currentSegment(),
+                    state.epoch() == 0 ? null : state.epoch());
+        }
+    }
+
+    private static String table(List<Lease> leases) {
         TextTable table =
                 new TextTable()
                         .numbers("LEADER")
                         .words("TOPIC")
                         .numbers("SEGMENT")
                         .numbers("EPOCH");
-        states.forEach(
-                (topic, state) ->
-                        table.row(
-                                state.getValue("leader_node"),
-                                topic,
-                                state.getValue("current_segment"),
-                                state.getValue("epoch")));
+        leases.forEach(one -> table.row(one.leader, one.topic, one.segment, one.epoch));
         return table.text();
     }
 
-    private static String json(Map<String, JsonObject> states) {
-        JsonArray leases = new JsonArray();
-        states.forEach(
-                (topic, state) ->
-                        leases.add(
-                                new JsonObject()
-                                        .put("leader", state.getValue("leader_node"))
-                                        .put("topic", topic)
-                                        .put("segment", state.getValue("current_segment"))
-                                        .put("epoch", state.getValue("epoch"))));
-        return leases.encode();
+    private static String json(List<Lease> leases) {
+        return new JsonArray(leases.stream().map(ReportJson::write).toList()).encode();
     }
 }

@@ -1,7 +1,6 @@
 package io.walrus.cli.cluster;
 
 import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.cluster.ClusterHealth.NodeAnswer;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicStates;
@@ -9,6 +8,7 @@ import io.walrus.protocol.HealthCode;
 import io.walrus.report.HealthReport;
 import io.walrus.report.HealthReport.Reason;
 import io.walrus.report.MetricsReport;
+import io.walrus.report.TopicState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,9 +33,9 @@ final class EarlierReleaseHealth {
             MetricsReport cluster,
             List<NodeAnswer> nodes,
             @Nullable ReplicaView replicas) {
-        Map<String, Map<String, JsonObject>> topics =
+        Map<String, Map<String, TopicState>> topics =
                 TopicStates.byTopic(connection, TopicStates.names(connection));
-        Map<String, JsonObject> partitions = TopicStates.flatten(topics);
+        Map<String, TopicState> partitions = TopicStates.flatten(topics);
         int visible = partitions.size();
         partitions.putAll(TopicStates.hidden(connection));
         List<NodeAnswer> answering = nodes.stream().filter(node -> node.view() != null).toList();
@@ -96,17 +96,17 @@ final class EarlierReleaseHealth {
         }
     }
 
-    private void checkPartition(String name, JsonObject state, Set<Integer> unwritable) {
-        Integer leader = state.getInteger("leader_node");
-        if (leader == null || unwritable.contains(leader)) {
+    private void checkPartition(String name, TopicState state, Set<Integer> unwritable) {
+        int leader = state.leaderNode();
+        if (leader == 0 || unwritable.contains(leader)) {
             add(
                     HealthCode.NO_TOPIC_LEADER,
                     0,
                     "Topic %s has no reachable leader that can write. Bring back the nodes that are listed."
                             .formatted(name));
         }
-        JsonArray missing = state.getJsonArray("missing_segments");
-        if (missing != null && !missing.isEmpty()) {
+        var missing = new JsonArray(state.missingSegments());
+        if (!missing.isEmpty()) {
             add(
                     HealthCode.SEGMENTS_MISSING,
                     0,

@@ -1,6 +1,5 @@
 package io.walrus.cli.command;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.TimeParser;
@@ -9,6 +8,7 @@ import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Place;
 import io.walrus.client.WalrusClient;
+import io.walrus.report.TopicState;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.Locale;
@@ -127,8 +127,8 @@ public final class PlaceParser {
      * The id of the topic in which {@link #in} is about to look the place up; 0 for a place that is
      * given literally.
      */
-    public long topicId(JsonObject state) {
-        return named == null ? TopicPartitions.idIn(state) : 0;
+    public long topicId(TopicState state) {
+        return named == null ? state.topicId() : 0;
     }
 
     /** The place in one partition. An end, a time or a topic offset is looked up. */
@@ -143,12 +143,8 @@ public final class PlaceParser {
     }
 
     /** The topic offset of the place in one partition, whose STATE is given. */
-    public long offsetIn(WalrusClient client, String topic, JsonObject state) {
-        Long count =
-                named == null
-                        ? null
-                        : state.getJsonObject("sealed_segments", new JsonObject())
-                                .getLong(Integer.toString(named.segment()));
+    public long offsetIn(WalrusClient client, String topic, TopicState state) {
+        Long count = named == null ? null : state.sealedSegments().get(named.segment());
         if (count != null && named.offset() > count) {
             // The topic offset of such a place would be in a later segment.
             throw new CliFailure(

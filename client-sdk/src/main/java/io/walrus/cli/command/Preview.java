@@ -1,8 +1,6 @@
 package io.walrus.cli.command;
 
 import io.vertx.core.Future;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.client.WalrusClientException;
@@ -13,6 +11,9 @@ import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import io.walrus.report.Consequences;
+import io.walrus.report.Consequences.Counts;
+import io.walrus.report.Excess;
 import io.walrus.text.ByteSize;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,9 +26,11 @@ import java.util.stream.Stream;
 /**
  * What a node expects of a change to one topic.
  *
- * @param json the reply to PREVIEW, or as much of it as a node of an earlier release can provide
+ * @param report the reply to PREVIEW, or as much of it as a node of an earlier release can provide
+ * @param failure why the node gave no preview. The change may succeed all the same
  */
-public record Preview(String topic, JsonObject json) {
+public record Preview(
+        String topic, Consequences report, boolean isFromEarlierRelease, Optional<String> failure) {
 
     /** It repeats what the user has asked for, so it matters only if entries are removed now. */
     private static final String RETAINED_ENTRIES = "retained_entries";
@@ -112,66 +115,66 @@ public record Preview(String topic, JsonObject json) {
             if (FINAL_ERRORS.contains(err.code())) {
                 throw ServerConnection.refused(err);
             }
-            return new Preview(
-                    question.topic(), JsonObject.of("complete", false, "failure", err.message()));
+            String why = "the consequences of this change are unknown: " + err.message();
+            return new Preview(question.topic(), only(Counts.UNKNOWN), false, Optional.of(why));
         }
-        return new Preview(question.topic(), ServerConnection.json((Reply.Json) reply));
+        return new Preview(
+                question.topic(),
+                ServerConnection.report(reply, Consequences.class),
+                false,
+                Optional.empty());
     }
 
     /** Such a node only counts what a retention rule removes. */
     private static Preview ofEarlierRelease(ServerConnection connection, PreviewCommand question) {
         String topic = question.topic();
-        var json = JsonObject.of("earlier_release", true);
+        Counts counts = Counts.NONE;
         for (Command change : question.changes()) {
             if (change instanceof Command.Keep keep) {
-                json.mergeIn(excess(connection, topic, keep.rule()));
+                counts = counts.plus(excess(connection, topic, keep.rule(), true));
             } else if (change instanceof Command.KeepAll keep) {
-                JsonObject excess = excess(connection, topic, Optional.of(keep.rule()));
-                json.mergeIn(excess.getBoolean("has_own_rule", false) ? JsonObject.of() : excess);
+                counts = counts.plus(excess(connection, topic, Optional.of(keep.rule()), false));
             } else if (change instanceof ConfigCommand config
                     && "compact".equals(config.settings().get(ConfigCommand.CLEANUP_POLICY))
-                    && !isCompacted(connection.state(topic))) {
-                json.put("complete", false);
+                    && !connection.state(topic).isCompacted()) {
+                counts = counts.plus(Counts.UNKNOWN);
             }
         }
-        return new Preview(topic, json);
+        return new Preview(topic, only(counts), true, Optional.empty());
     }
 
-    private static JsonObject excess(
-            ServerConnection connection, String topic, Optional<Retention> rule) {
+    private static Counts excess(
+            ServerConnection connection, String topic, Optional<Retention> rule, boolean isOwn) {
         if (rule.equals(Optional.of(Retention.EVERYTHING))) {
-            return JsonObject.of();
+            return Counts.NONE;
         }
-        return connection.ask(new Command.Excess(topic, rule)) instanceof Reply.Json excess
-                ? ServerConnection.json(excess)
-                : JsonObject.of("complete", false);
+        if (!(connection.ask(new Command.Excess(topic, rule)) instanceof Reply.Json reply)) {
+            return Counts.UNKNOWN;
+        }
+        Excess excess = ServerConnection.report(reply, Excess.class);
+        return isOwn || !excess.hasOwnRule() ? Counts.of(excess, 0) : Counts.NONE;
     }
 
-    /** Returns whether a reply to STATE describes a compacted topic. */
-    public static boolean isCompacted(JsonObject state) {
-        return state.getString("compaction", "off").equals("on");
-    }
-
-    public boolean isFromEarlierRelease() {
-        return json.containsKey("earlier_release");
+    private static Consequences only(Counts counts) {
+        return new Consequences(true, "", false, List.of(), counts);
     }
 
     public boolean changes() {
-        return json.getBoolean("changes", true);
+        return report.changes();
     }
 
     public boolean isComplete() {
-        return json.getBoolean("complete", true);
+        return report.counts().isComplete();
     }
 
     /** The number of entries that would be removed now. */
     public long entries() {
-        return json.getLong("entries", 0L);
+        return report.counts().entries();
     }
 
     /** Describes the segments that retention would remove now. */
     public String removed() {
-        long segments = json.getLong("segments", 0L);
+        long segments = report.counts().segments();
         if (segments == 0) {
             return isComplete() ? "nothing" : "an unknown number of entries";
         }
@@ -181,27 +184,22 @@ public record Preview(String topic, JsonObject json) {
                         segments,
                         segments == 1 ? "segment" : "segments",
                         entries(),
-                        ByteSize.text(json.getLong("bytes", 0L)));
+                        ByteSize.text(report.counts().bytes()));
     }
 
     /** The lines of a dry run. */
     List<String> outcome() {
-        long compactable = json.getLong("compactable_entries", 0L);
+        long compactable = report.counts().compactableEntries();
         String removal = "would remove " + removed();
-        if (compactable == 0 && ended().noneMatch(one -> is(one, "key_history"))) {
+        if (compactable == 0
+                && report.ended().stream()
+                        .noneMatch(one -> one.guarantee().equals("key_history"))) {
             return List.of(removal);
         }
         String compaction =
                 "would compact %,d of the %,d entries of %s now"
-                        .formatted(
-                                compactable, entries() + json.getLong("kept_entries", 0L), topic);
+                        .formatted(compactable, entries() + report.counts().keptEntries(), topic);
         return entries() == 0 ? List.of(compaction) : List.of(removal, compaction);
-    }
-
-    /** Says why the node gave no preview. The change may succeed all the same. */
-    Optional<String> failure() {
-        return Optional.ofNullable(json.getString("failure"))
-                .map(why -> "the consequences of this change are unknown: " + why);
     }
 
     Stream<String> warnings() {
@@ -216,28 +214,21 @@ public record Preview(String topic, JsonObject json) {
                                         : "the node could not count every partition",
                                 topic);
         return Stream.concat(
-                ended().map(one -> one.getString("message")),
+                report.ended().stream().map(Consequences.Ended::message),
                 isComplete() ? Stream.empty() : Stream.of(unknown));
     }
 
     /** The warnings about anything but the removal that the user has asked for. */
     public Stream<String> sideEffects() {
-        return ended().filter(one -> !is(one, RETAINED_ENTRIES))
-                .map(one -> one.getString("message"));
+        return report.ended().stream()
+                .filter(one -> !one.guarantee().equals(RETAINED_ENTRIES))
+                .map(Consequences.Ended::message);
     }
 
     /** A topic without entries has nothing to lose yet. */
     boolean needsConsent() {
         return entries() > 0
                 || !isComplete()
-                || (json.getLong("kept_entries", 0L) > 0 && sideEffects().findAny().isPresent());
-    }
-
-    private Stream<JsonObject> ended() {
-        return json.getJsonArray("ended", JsonArray.of()).stream().map(JsonObject.class::cast);
-    }
-
-    private static boolean is(JsonObject ended, String guarantee) {
-        return guarantee.equals(ended.getString("guarantee"));
+                || (report.counts().keptEntries() > 0 && sideEffects().findAny().isPresent());
     }
 }

@@ -1,9 +1,10 @@
 package io.walrus.cli.connection;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.client.Place;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.report.PartitionStatus;
+import io.walrus.report.TopicState;
 import java.util.Optional;
 
 /**
@@ -14,8 +15,8 @@ import java.util.Optional;
 public record OpenTransaction(String partition, long number, long offset) {
     /** Asks the leader, unless the partition's STATE shows that it has had no transactions. */
     public static Optional<OpenTransaction> in(
-            ServerConnection connection, String partition, JsonObject state) {
-        if (!TopicStates.hasMarkers(state)) {
+            ServerConnection connection, String partition, TopicState state) {
+        if (!state.hasMarkers()) {
             return Optional.empty();
         }
         var request = new TransactionCommand.Status(partition);
@@ -23,16 +24,10 @@ public record OpenTransaction(String partition, long number, long offset) {
         if (reply instanceof Reply.Err err) {
             throw ServerConnection.refused(err);
         }
-        JsonObject status = ServerConnection.json((Reply.Json) reply);
-        return status.getJsonArray("open").stream()
-                .map(JsonObject.class::cast)
+        PartitionStatus status = ServerConnection.report(reply, PartitionStatus.class);
+        return status.open().stream()
                 .findFirst()
-                .map(
-                        open ->
-                                new OpenTransaction(
-                                        partition,
-                                        open.getLong("transaction"),
-                                        status.getLong("stable")));
+                .map(open -> new OpenTransaction(partition, open.transaction(), status.stable()));
     }
 
     /** Returns the earlier of an end and the transaction's first record. */

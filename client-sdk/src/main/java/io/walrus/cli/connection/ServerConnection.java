@@ -18,6 +18,8 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.ReportJson;
+import io.walrus.report.TopicState;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -131,12 +133,17 @@ public final class ServerConnection implements AutoCloseable {
 
     /** The id of the topic that has the name now; 0 if the server does not report it. */
     long topicId(String topic) {
-        return TopicPartitions.idIn(state(topic));
+        return state(topic).topicId();
     }
 
     /** Returns the reply to STATE for a topic or a partition. */
-    public JsonObject state(String name) {
-        return json((Reply.Json) call(new Command.State(name)));
+    public TopicState state(String name) {
+        return report(call(new Command.State(name)), TopicState.class);
+    }
+
+    /** Reads the report in a reply that is not an error. */
+    public static <R extends Record> R report(Reply reply, Class<R> type) {
+        return ReportJson.read(json((Reply.Json) reply), type);
     }
 
     /** Waits for a request that is safe to repeat, and retries it through a failover. */

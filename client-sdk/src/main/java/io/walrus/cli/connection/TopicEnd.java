@@ -1,7 +1,7 @@
 package io.walrus.cli.connection;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.client.Place;
+import io.walrus.report.TopicState;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -11,14 +11,14 @@ import java.util.Map;
  * @param place behind the last entry
  * @param state the topic's STATE, which counts the segments before that place
  */
-public record TopicEnd(Place place, JsonObject state) {
+public record TopicEnd(Place place, TopicState state) {
 
     private static final int TRIES_MAX = 10;
 
     /** The end of each partition, by name and in order. */
     public static Map<String, TopicEnd> ofEach(
             ServerConnection connection, TopicPartitions partitions) {
-        Map<String, JsonObject> states = partitions.states(connection);
+        Map<String, TopicState> states = partitions.states(connection);
         Map<String, TopicEnd> ends = new LinkedHashMap<>();
         TopicStates.pipelined(
                 partitions.names(),
@@ -40,18 +40,18 @@ public record TopicEnd(Place place, JsonObject state) {
     }
 
     private static TopicEnd look(ServerConnection connection, String topic) {
-        JsonObject state = connection.state(topic);
+        TopicState state = connection.state(topic);
         Place place = ServerConnection.await(connection.client().end(topic));
         return new TopicEnd(place, state);
     }
 
     private boolean isOfOneMoment() {
-        return state.getInteger("current_segment", 1) == place.segment();
+        return state.currentSegment() == place.segment();
     }
 
-    /** The node that leads the open segment; null if the server does not say. */
-    public Integer leader() {
-        return state.getInteger("leader_node");
+    /** The node that leads the open segment; 0 if the server does not say. */
+    public int leader() {
+        return state.leaderNode();
     }
 
     /** How many entries the topic has. */
@@ -66,17 +66,17 @@ public record TopicEnd(Place place, JsonObject state) {
 
     /** How many entries behind a place were removed, as far as the server remembers. */
     public long removedFrom(Place from) {
-        JsonObject removed = state.getJsonObject("removed_segments", new JsonObject());
+
         long entries = 0;
         for (int segment = from.segment(); segment <= start().segment(); segment++) {
             long read = segment == from.segment() ? from.offset() : 0;
             long gone =
                     segment == start().segment()
                             ? start().offset()
-                            : removed.getLong(Integer.toString(segment), count(segment));
+                            : state.removedSegments().getOrDefault(segment, count(segment));
             entries += Math.max(0, gone - read);
-            if (segment == first() - 1) {
-                entries = Math.max(0, entries - state.getLong("removed_holes", 0L));
+            if (segment == state.firstSegment() - 1) {
+                entries = Math.max(0, entries - state.removedHoles());
             }
         }
         return entries;
@@ -101,15 +101,10 @@ public record TopicEnd(Place place, JsonObject state) {
 
     /** Older ones may have been removed. */
     private boolean has(int segment) {
-        return segment >= first();
-    }
-
-    private int first() {
-        return state.getInteger("first_segment", 1);
+        return segment >= state.firstSegment();
     }
 
     private long count(int segment) {
-        return state.getJsonObject("sealed_segments", new JsonObject())
-                .getLong(Integer.toString(segment), 0L);
+        return state.sealedSegments().getOrDefault(segment, 0L);
     }
 }

@@ -4,6 +4,8 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.Partition;
+import io.walrus.report.ReportJson;
+import io.walrus.report.TopicState;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -15,9 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param state the reply to STATE for that name
  */
-public record TopicPartitions(String name, JsonObject state) {
-
-    private static final String COUNT = "partitions";
+public record TopicPartitions(String name, TopicState state) {
 
     public static TopicPartitions of(ServerConnection connection, String name) {
         return new TopicPartitions(name, connection.state(name));
@@ -34,7 +34,7 @@ public record TopicPartitions(String name, JsonObject state) {
     }
 
     public int count() {
-        return numberIn(name) == null ? state.getInteger(COUNT, 1) : 1;
+        return numberIn(name) == null ? Math.max(1, state.partitions()) : 1;
     }
 
     public boolean isSeveral() {
@@ -48,7 +48,7 @@ public record TopicPartitions(String name, JsonObject state) {
 
     /** Whether the node is recent enough for records, topic offsets and partitions. */
     public boolean supportsRecords() {
-        return state.containsKey(COUNT);
+        return state.partitions() > 0;
     }
 
     /**
@@ -61,21 +61,20 @@ public record TopicPartitions(String name, JsonObject state) {
     }
 
     /** The STATE of each partition, by name and in order. */
-    public Map<String, JsonObject> states(ServerConnection connection) {
-        if (!isSeveral()) {
-            return Map.of(name, state);
-        }
-        Map<String, JsonObject> states = TopicStates.of(connection, names());
-        if (states.size() < count() || idIn(states.values().iterator().next()) != idIn(state)) {
+    public Map<String, TopicState> states(ServerConnection connection) {
+        return isSeveral() ? TopicStates.in(replies(connection)) : Map.of(name, state);
+    }
+
+    /** Asks for the same as JSON, with exactly the keys that the node's release sends. */
+    public Map<String, JsonObject> replies(ServerConnection connection) {
+        Map<String, JsonObject> states = TopicStates.replies(connection, names());
+        if (states.size() < count()
+                || ReportJson.read(states.values().iterator().next(), TopicState.class).topicId()
+                        != state.topicId()) {
             throw new CliFailure(
                     ExitCode.REFUSED, name + " was deleted while this command was running");
         }
         return states;
-    }
-
-    /** The id in a reply to STATE; 0 if the server does not report it. */
-    public static long idIn(JsonObject state) {
-        return state.getLong("topic_id", 0L);
     }
 
     /** Fails unless the name stands for one partition, because the given position needs one. */

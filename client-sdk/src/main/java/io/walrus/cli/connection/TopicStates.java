@@ -11,15 +11,20 @@ import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.ReadableEntries;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.UsageCommand;
+import io.walrus.report.EntryCount;
+import io.walrus.report.ReportJson;
+import io.walrus.report.TopicState;
+import io.walrus.report.Usage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -33,14 +38,8 @@ public final class TopicStates {
     /** The internal topic of the transaction coordinators. */
     public static final String TRANSACTIONS_TOPIC = "__group.0.transactions";
 
-    /** The key under which {@link #addUsage} puts the sizes. */
-    public static final String USAGE = "usage";
-
     private static final String CURSORS_TOPIC = "__group.0.cursors";
     private static final int PIPELINED_MAX = 64;
-    private static final String OPEN_ENTRIES = "open_segment_entries";
-
-    private static final String COUNTED_ENTRIES = "counted_entries";
 
     private TopicStates() {}
 
@@ -65,7 +64,18 @@ public final class TopicStates {
     }
 
     /** The states in the order of the names, less the topics that do not exist any more. */
-    public static Map<String, JsonObject> of(ServerConnection connection, List<String> names) {
+    public static Map<String, TopicState> of(ServerConnection connection, List<String> names) {
+        return in(replies(connection, names));
+    }
+
+    /** Reads replies to STATE. */
+    public static Map<String, TopicState> in(Map<String, JsonObject> replies) {
+        Map<String, TopicState> states = new LinkedHashMap<>();
+        replies.forEach((name, json) -> states.put(name, ReportJson.read(json, TopicState.class)));
+        return states;
+    }
+
+    static Map<String, JsonObject> replies(ServerConnection connection, List<String> names) {
         Map<String, JsonObject> states = new LinkedHashMap<>();
         pipelined(
                 names,
@@ -81,14 +91,14 @@ public final class TopicStates {
     }
 
     /** The partitions of each topic that still exists, with their states. */
-    public static Map<String, Map<String, JsonObject>> byTopic(
+    public static Map<String, Map<String, TopicState>> byTopic(
             ServerConnection connection, List<String> names) {
-        Map<String, Map<String, JsonObject>> topics = new LinkedHashMap<>();
+        Map<String, Map<String, TopicState>> topics = new LinkedHashMap<>();
         of(connection, names)
                 .forEach(
                         (name, state) -> {
                             var partitions = new TopicPartitions(name, state);
-                            Map<String, JsonObject> states =
+                            Map<String, TopicState> states =
                                     partitions.isSeveral()
                                             ? of(connection, partitions.names())
                                             : Map.of(name, state);
@@ -100,23 +110,24 @@ public final class TopicStates {
     }
 
     /** The states of the partitions of all those topics, by the names of the partitions. */
-    public static Map<String, JsonObject> flatten(Map<String, Map<String, JsonObject>> topics) {
-        Map<String, JsonObject> all = new LinkedHashMap<>();
+    public static Map<String, TopicState> flatten(Map<String, Map<String, TopicState>> topics) {
+        Map<String, TopicState> all = new LinkedHashMap<>();
         topics.values().forEach(all::putAll);
         return all;
     }
 
     /** The partitions that hold commits or transactions, if they exist and may be seen. */
-    public static Map<String, JsonObject> hidden(ServerConnection connection) {
+    public static Map<String, TopicState> hidden(ServerConnection connection) {
         var all = new LinkedHashMap<>(hidden(connection, OFFSETS_TOPIC));
         all.putAll(hidden(connection, TRANSACTIONS_TOPIC));
         all.putAll(hidden(connection, CURSORS_TOPIC));
         return all;
     }
 
-    private static Map<String, JsonObject> hidden(ServerConnection connection, String topic) {
+    private static Map<String, TopicState> hidden(ServerConnection connection, String topic) {
         if (connection.ask(new Command.State(topic)) instanceof Reply.Json json) {
-            var partitions = new TopicPartitions(topic, ServerConnection.json(json));
+            var partitions =
+                    new TopicPartitions(topic, ServerConnection.report(json, TopicState.class));
             return partitions.supportsRecords() ? partitions.states(connection) : Map.of();
         }
         return Map.of();
@@ -150,107 +161,113 @@ public final class TopicStates {
     }
 
     /**
-     * Puts {@code open_segment_entries} where it is missing: the node that was asked does not lead
-     * that segment then, and the topic's end tells. Stays missing if the server cannot say.
+     * The entries of each open segment. If the node that was asked does not lead it, the topic's
+     * end has the number. A partition is left out if the server cannot say.
      */
-    public static void addOpenEntries(ServerConnection connection, Map<String, JsonObject> states) {
-        List<String> unknown =
-                states.keySet().stream()
-                        .filter(name -> !states.get(name).containsKey(OPEN_ENTRIES))
-                        .toList();
+    public static Map<String, Long> openEntries(
+            ServerConnection connection, Map<String, TopicState> states) {
+        Map<String, Long> open = new HashMap<>();
+        states.forEach(
+                (name, state) ->
+                        state.openSegmentEntries().ifPresent(count -> open.put(name, count)));
         pipelined(
-                unknown,
+                states.keySet().stream().filter(name -> !open.containsKey(name)).toList(),
                 name -> connection.client().end(name).otherwise((Place) null),
                 (name, end) -> {
-                    JsonObject state = states.get(name);
-                    if (end != null
-                            && Integer.valueOf(end.segment())
-                                    .equals(state.getInteger("current_segment"))) {
-                        state.put(OPEN_ENTRIES, end.offset());
+                    if (end != null && end.segment() == states.get(name).currentSegment()) {
+                        open.put(name, end.offset());
                     }
                 });
+        return open;
     }
 
-    /** Asks for everything that {@link #entries} needs besides the STATE. */
-    public static void addEntries(ServerConnection connection, Map<String, JsonObject> states) {
-        addOpenEntries(connection, states);
+    /** The entries of each partition, given its {@link #openEntries}. */
+    public static Map<String, Long> entries(
+            ServerConnection connection, Map<String, TopicState> states, Map<String, Long> open) {
+        Map<String, Long> entries = new HashMap<>();
         pipelined(
-                states.entrySet().stream()
-                        .filter(
-                                one ->
-                                        hasHoles(one.getValue())
-                                                && one.getValue().containsKey(OPEN_ENTRIES))
-                        .toList(),
-                one -> count(connection, one.getKey(), one.getValue()),
-                (one, count) -> one.getValue().put(COUNTED_ENTRIES, count.entries()));
+                List.copyOf(states.keySet()),
+                name -> {
+                    TopicState state = states.get(name);
+                    var end = new Place(state.currentSegment(), open.getOrDefault(name, 0L));
+                    ReadableEntries range = readable(state, end);
+                    return state.hasHoles() && open.containsKey(name)
+                            ? count(connection, name, state, range, 0).map(EntryCount::entries)
+                            : Future.succeededFuture(range.count());
+                },
+                entries::put);
+        return entries;
     }
 
-    private static Future<EntryCount> count(
-            ServerConnection connection, String name, JsonObject state) {
-        return EntryCount.of(connection.client(), name, state, readable(state, end(state)), 0);
+    /**
+     * Counts from a topic offset to the end of a range. A node is asked only if the partition has
+     * holes. Never fails, since the range gives an upper bound.
+     */
+    public static Future<EntryCount> count(
+            ServerConnection connection,
+            String partition,
+            TopicState state,
+            ReadableEntries range,
+            long from) {
+        long atMost = range.lagAt(from);
+        var bound = new EntryCount(atMost, atMost == 0 || !state.hasHoles());
+        if (bound.isExact()) {
+            return Future.succeededFuture(bound);
+        }
+        return connection
+                .client()
+                .send(new RecordCommand.Count(partition, Math.max(0, from), range.end()))
+                .map(
+                        reply ->
+                                reply instanceof Reply.Json
+                                        ? ServerConnection.report(reply, EntryCount.class)
+                                        : bound)
+                .otherwise(bound);
     }
 
-    private static Place end(JsonObject state) {
-        return new Place(state.getInteger("current_segment", 1), state.getLong(OPEN_ENTRIES, 0L));
-    }
-
-    /** Puts the reply to USAGE into the state of each partition whose node knows that request. */
-    public static void addUsage(ServerConnection connection, Map<String, JsonObject> states) {
+    /** The sizes of each partition whose node knows USAGE. */
+    public static Map<String, Usage> usage(
+            ServerConnection connection, Map<String, TopicState> states) {
+        Map<String, Usage> usage = new HashMap<>();
         pipelined(
                 states.keySet().stream()
-                        .filter(name -> states.get(name).containsKey("compression"))
+                        .filter(name -> !states.get(name).compression().isEmpty())
                         .toList(),
                 name -> connection.client().send(new UsageCommand(name)).otherwiseEmpty(),
                 (name, reply) -> {
-                    if (reply instanceof Reply.Json json) {
-                        states.get(name).put(USAGE, ServerConnection.json(json));
+                    if (reply instanceof Reply.Json) {
+                        usage.put(name, ServerConnection.report(reply, Usage.class));
                     }
                 });
+        return usage;
     }
 
-    /** The sum of one key of USAGE over some partitions; empty unless it is known for all. */
-    public static OptionalLong usage(Collection<JsonObject> states, String key) {
-        List<JsonObject> sizes =
-                states.stream().map(state -> state.getJsonObject(USAGE, new JsonObject())).toList();
-        return sizes.stream().allMatch(size -> size.getBoolean("complete", false))
-                ? OptionalLong.of(sizes.stream().mapToLong(size -> size.getLong(key)).sum())
-                : OptionalLong.empty();
-    }
-
-    /** How many entries some partitions have; with a plus if an open segment's are not known. */
-    public static String entries(Collection<JsonObject> states) {
-        long entries = 0;
-        for (JsonObject state : states) {
-            entries += state.getLong(COUNTED_ENTRIES, readable(state, end(state)).count());
-        }
-        return entries
-                + (states.stream().allMatch(state -> state.containsKey(OPEN_ENTRIES)) ? "" : "+");
+    /** The size of some partitions together; empty unless it is known for all. */
+    public static Optional<Usage.Size> size(Collection<String> names, Map<String, Usage> usage) {
+        return names.stream().map(usage::get).allMatch(one -> one != null && one.isComplete())
+                ? names.stream().map(usage::get).map(Usage::total).reduce(Usage.Size::plus)
+                : Optional.empty();
     }
 
     /** The place of the oldest entry that can be read, which is inside a segment after a trim. */
-    public static Place start(JsonObject state) {
-        JsonObject start = state.getJsonObject("start_place");
-        return start == null
-                ? new Place(state.getInteger("first_segment", 1), 0)
-                : new Place(start.getInteger("segment"), start.getLong("offset"));
+    public static Place start(TopicState state) {
+        return new Place(state.startPlace().segment(), state.startPlace().offset());
     }
 
     /**
      * The entries in the sealed segments and before a place in the open one. A segment that is
      * still sealing counts as empty.
      */
-    public static ReadableEntries readable(JsonObject state, Place end) {
+    public static ReadableEntries readable(TopicState state, Place end) {
         Place start = start(state);
-        JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
-        JsonArray givenUp = state.getJsonArray("given_up_segments", new JsonArray());
-        int last = Math.max(end.segment(), state.getInteger("current_segment", 1));
+        Map<Integer, Long> counts = state.sealedSegments();
+        List<Integer> givenUp = state.givenUpSegments();
+        int last = Math.max(end.segment(), state.currentSegment());
         var segments = new ArrayList<ReadableEntries.Segment>();
         var numbers = new TreeSet<>(List.of(end.segment(), last));
-        counts.fieldNames().forEach(number -> numbers.add(Integer.valueOf(number)));
+        numbers.addAll(counts.keySet());
         for (int number : numbers.tailSet(start.segment())) {
-            long count =
-                    counts.getLong(
-                            Integer.toString(number), number == end.segment() ? end.offset() : 0);
+            long count = counts.getOrDefault(number, number == end.segment() ? end.offset() : 0);
             segments.add(
                     new ReadableEntries.Segment(
                             number,
@@ -258,52 +275,22 @@ public final class TopicStates {
                             count,
                             givenUp.contains(number)));
         }
-        return new ReadableEntries(state.getLong("start_offset", 0L), segments)
-                .withCompacted(compacted(state, givenUp));
+        return new ReadableEntries(state.startOffset(), segments).withCompacted(compacted(state));
     }
 
-    /** Whether a partition has had transactions, so that not every offset holds an entry. */
-    public static boolean hasMarkers(JsonObject state) {
-        return state.getBoolean("has_markers", false);
-    }
-
-    /** Whether transactions or compaction have left offsets without an entry. */
-    public static boolean hasHoles(JsonObject state) {
-        return hasMarkers(state) || !compactedSegments(state).isEmpty();
-    }
-
-    /** Returns what compaction has left of each segment that it rewrote, by segment number. */
-    public static JsonObject compactedSegments(JsonObject state) {
-        return state.getJsonObject("compacted_segments", JsonObject.of());
-    }
-
-    private static List<ReadableEntries.Compacted> compacted(JsonObject state, JsonArray givenUp) {
-        JsonObject all = compactedSegments(state);
-        return all.fieldNames().stream()
-                .filter(number -> !givenUp.contains(Integer.valueOf(number)))
-                .map(all::getJsonObject)
+    private static List<ReadableEntries.Compacted> compacted(TopicState state) {
+        return state.compactedSegments().entrySet().stream()
+                .filter(one -> !state.givenUpSegments().contains(one.getKey()))
+                .map(Map.Entry::getValue)
                 .map(
                         one ->
                                 new ReadableEntries.Compacted(
-                                        one.getLong("start_offset"),
-                                        one.getLong("end_offset"),
-                                        one.getLong("records")))
+                                        one.startOffset(), one.endOffset(), one.records()))
                 .toList();
     }
 
-    /** How many replicas the segments of a topic lack together. */
-    public static long missingReplicas(JsonObject state) {
-        JsonObject missing = state.getJsonObject("missing_replicas", new JsonObject());
-        return missing.fieldNames().stream().mapToLong(missing::getLong).sum();
-    }
-
     /** How many entries the sealed segments of a topic have. */
-    public static long sealedEntries(JsonObject state) {
-        JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
-        long sealed = 0;
-        for (String segment : counts.fieldNames()) {
-            sealed += counts.getLong(segment);
-        }
-        return sealed;
+    public static long sealedEntries(TopicState state) {
+        return state.sealedSegments().values().stream().mapToLong(Long::longValue).sum();
     }
 }

@@ -58,8 +58,7 @@ final class CursorDeleteCommand implements Runnable {
                             .formatted(names.topic(), name, names.topic()));
         }
         connection.call(
-                TopicPartitions.idIn(partitions.state()),
-                new RecordCommand.DeleteCursor(cursor.topic(), name));
+                partitions.state().topicId(), new RecordCommand.DeleteCursor(cursor.topic(), name));
         root.note("OK");
     }
 }

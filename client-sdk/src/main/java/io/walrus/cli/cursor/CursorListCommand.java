@@ -3,7 +3,6 @@ package io.walrus.cli.cursor;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.WalrusCommand;
-import io.walrus.cli.connection.EntryCount;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicEnd;
@@ -116,8 +115,7 @@ final class CursorListCommand implements Runnable {
         at.put(
                 BEHIND,
                 ServerConnection.await(
-                                EntryCount.of(
-                                        connection.client(), partition, end.state(), range, from))
+                                TopicStates.count(connection, partition, end.state(), range, from))
                         .entries());
         long missed = end.removedFrom(place);
         return missed > 0 ? at.put(MISSED, missed) : at;

@@ -1,7 +1,5 @@
 package io.walrus.cli.cursor;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -75,8 +73,7 @@ final class CursorSkipCommand implements Runnable {
                                                             ? partition + " "
                                                             : "")
                                                     + new Place(at.segment(), at.offset()));
-                            if (count(state, "missing_segments")
-                                    > count(state, "given_up_segments")) {
+                            if (state.missingSegments().size() > state.givenUpSegments().size()) {
                                 group.root()
                                         .note(
                                                 "Only the shared cursor has moved. If the missing segments will not return, run 'walrus cluster accept-loss' for the other readers.");
@@ -90,9 +87,5 @@ final class CursorSkipCommand implements Runnable {
         }
         Place place = word.in(connection.client(), topic);
         return new Command.Skip(topic, place.segment(), place.offset());
-    }
-
-    private static int count(JsonObject state, String segments) {
-        return state.getJsonArray(segments, new JsonArray()).size();
     }
 }

@@ -110,11 +110,7 @@ public final class FetchCommand implements Runnable {
                         ? new Place(segment, offset)
                         : ServerConnection.await(connection.client().locate(name, topicOffset));
         Optional<Entry> found =
-                EntryQueue.entryAt(
-                                connection.client(),
-                                name,
-                                TopicPartitions.idIn(partitions.state()),
-                                place)
+                EntryQueue.entryAt(connection.client(), name, partitions.state().topicId(), place)
                         .filter(entry -> topicOffset == null || entry.topicOffset() <= topicOffset);
         if (found.isEmpty()) {
             // A read skips removed entries, whereas FETCH fails with the reason.

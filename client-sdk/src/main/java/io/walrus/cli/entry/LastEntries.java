@@ -1,11 +1,8 @@
 package io.walrus.cli.entry;
 
-import io.vertx.core.json.JsonArray;
 import io.walrus.cli.connection.EntryQueue;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicEnd;
-import io.walrus.cli.connection.TopicPartitions;
-import io.walrus.cli.connection.TopicStates;
 import io.walrus.client.Place;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
@@ -20,9 +17,8 @@ record LastEntries(Place start, long count) {
 
     /** Finds at least the wanted number of entries, unless the partition has fewer. */
     static LastEntries find(ServerConnection connection, String name, TopicEnd end, long wanted) {
-        boolean hasLosses =
-                !end.state().getJsonArray("given_up_segments", JsonArray.of()).isEmpty();
-        if (!hasLosses && !TopicStates.hasHoles(end.state())) {
+        boolean hasLosses = !end.state().givenUpSegments().isEmpty();
+        if (!hasLosses && !end.state().hasHoles()) {
             Place start = end.back(wanted);
             return new LastEntries(start, end.entriesFrom(start));
         }
@@ -30,7 +26,7 @@ record LastEntries(Place start, long count) {
         long startOffset = connection.retry(() -> client.offsets(name)).start();
         // Entries that were appended after the given end must not count.
         long endOffset = connection.retry(() -> client.topicOffset(name, end.place()));
-        long topicId = TopicPartitions.idIn(end.state());
+        long topicId = end.state().topicId();
         var found = new LastEntries(end.place(), 0);
         long offset = endOffset;
         // Offsets may be holes, so ever larger ranges are read and counted.

@@ -10,7 +10,6 @@ import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicEnd;
 import io.walrus.cli.connection.TopicPartitions;
-import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.input.Limits;
 import io.walrus.client.Entry;
@@ -161,7 +160,7 @@ public final class TailCommand implements Runnable {
 
     /** Entries after the start of an open transaction cannot be counted yet. */
     private TopicEnd stable(ServerConnection connection, String name, TopicEnd end) {
-        if (!TopicStates.hasMarkers(end.state())) {
+        if (!end.state().hasMarkers()) {
             return end;
         }
         Place stable = connection.retry(() -> connection.client().stableEnd(name));
@@ -226,7 +225,7 @@ public final class TailCommand implements Runnable {
                         .client()
                         .reader(
                                 partitions.name(),
-                                start.setTopicId(TopicPartitions.idIn(partitions.state()))
+                                start.setTopicId(partitions.state().topicId())
                                         .setEndingAtEnd(!isFollowing)
                                         .setRetriesMax(
                                                 isFollowing ? FOLLOWING_RETRIES_MAX : RETRIES_MAX));

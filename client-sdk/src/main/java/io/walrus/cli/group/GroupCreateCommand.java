@@ -1,6 +1,5 @@
 package io.walrus.cli.group;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.Preview;
@@ -13,6 +12,7 @@ import io.walrus.client.Place;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.GroupReport;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -118,9 +118,9 @@ final class GroupCreateCommand implements Runnable {
                         instanceof Reply.Json reply)) {
             return List.of();
         }
-        JsonObject state = ServerConnection.json(reply);
-        int deliveriesMax = deliveries == null ? state.getInteger("max_deliveries") : deliveries;
-        String letters = deadLetters == null ? state.getString("dead_letter_topic") : deadLetters;
+        GroupReport state = ServerConnection.report(reply, GroupReport.class);
+        int deliveriesMax = deliveries == null ? state.maxDeliveries() : deliveries;
+        String letters = deadLetters == null ? state.deadLetterTopic() : deadLetters;
         return Preview.ofEach(
                 connection,
                 TopicPartitions.of(connection, group.topic()).names(),
@@ -146,8 +146,8 @@ final class GroupCreateCommand implements Runnable {
                 default -> throw ServerConnection.refused(err);
             };
         }
-        var state = new JsonObject(((Reply.Json) reply).text());
-        var position = new Place(state.getInteger("segment"), state.getLong("offset"));
+        GroupReport state = ServerConnection.report(reply, GroupReport.class);
+        var position = new Place(state.segment(), state.offset());
         String where = position + (partition.equals(group.topic()) ? "" : " in " + partition);
         String cure =
                 "To move it, run 'walrus group move %s %s POSITION --yes'"
@@ -165,14 +165,13 @@ final class GroupCreateCommand implements Runnable {
 
     /** It is unknown which place {@code end} or a time meant when the group was created. */
     private static boolean mayBeRepetition(
-            JsonObject state, Place position, Place start, boolean isFixed) {
+            GroupReport state, Place position, Place start, boolean isFixed) {
         if (!isFixed) {
             return true;
         }
         // The start is unknown once a node of an earlier release has coordinated the group.
-        return state.containsKey("start_segment")
-                ? start.equals(
-                        new Place(state.getInteger("start_segment"), state.getLong("start_offset")))
+        return state.startSegment() != null
+                ? start.equals(new Place(state.startSegment(), state.startOffset()))
                 : start.compareTo(position) <= 0;
     }
 }

@@ -14,6 +14,8 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.GroupReport;
+import io.walrus.report.ReportJson;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -129,7 +131,11 @@ final class GroupListCommand implements Runnable {
         return KafkaGroups.of(connection, partitions, parent.root()::note);
     }
 
-    private static String table(JsonArray groups, boolean showsTopic) {
+    private static String table(JsonArray replies, boolean showsTopic) {
+        List<GroupReport> groups =
+                replies.stream()
+                        .map(json -> ReportJson.read((JsonObject) json, GroupReport.class))
+                        .toList();
         TextTable table =
                 (showsTopic ? new TextTable().words("TOPIC") : new TextTable())
                         .words("GROUP")
@@ -141,31 +147,28 @@ final class GroupListCommand implements Runnable {
                         .numbers("MISSED")
                         .numbers("OLDEST")
                         .words("ORDER");
-        boolean isAnyDelayed =
-                groups.stream().anyMatch(group -> ((JsonObject) group).getLong("delayed", 0L) > 0);
+        boolean isAnyDelayed = groups.stream().anyMatch(group -> group.delayed() > 0);
         if (isAnyDelayed) {
             table.numbers("DELAYED");
         }
-        for (Object one : groups) {
-            var group = (JsonObject) one;
+        for (GroupReport group : groups) {
             List<Object> row =
                     new ArrayList<>(
                             Arrays.asList(
-                                    group.getString("group"),
-                                    group.getValue("waiting"),
-                                    group.getValue("taken"),
-                                    group.getValue("overdue"),
-                                    group.getValue("redelivered"),
-                                    group.getValue("dead_letters"),
-                                    group.getValue("missed", 0),
-                                    Duration.ofMillis(group.getLong("oldest_millis")).toSeconds()
-                                            + "s",
-                                    group.getBoolean("by_key", false) ? "by key" : "-"));
+                                    group.group(),
+                                    group.waiting(),
+                                    group.taken(),
+                                    group.overdue(),
+                                    group.redelivered(),
+                                    group.deadLetters(),
+                                    group.missed(),
+                                    Duration.ofMillis(group.oldestMillis()).toSeconds() + "s",
+                                    group.byKey() ? "by key" : "-"));
             if (showsTopic) {
-                row.add(0, group.getString("topic"));
+                row.add(0, group.topic());
             }
             if (isAnyDelayed) {
-                row.add(group.getValue("delayed", 0));
+                row.add(group.delayed());
             }
             table.row(row.toArray());
         }

@@ -1,6 +1,5 @@
 package io.walrus.cli.group;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -9,7 +8,7 @@ import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.client.Place;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.Reply;
+import io.walrus.report.GroupReport;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
@@ -97,21 +96,17 @@ final class GroupMoveCommand implements Runnable {
                 .states(connection)
                 .forEach(
                         (partition, state) -> {
-                            JsonObject now =
-                                    ServerConnection.json(
-                                            (Reply.Json)
-                                                    connection.call(
-                                                            new GroupCommand.State(
-                                                                    partition, group.name())));
+                            var question = new GroupCommand.State(partition, group.name());
+                            GroupReport now =
+                                    ServerConnection.report(
+                                            connection.call(question), GroupReport.class);
                             Place to = place.in(connection.client(), partition);
                             Place start = TopicStates.start(state);
                             steps.add(
                                     new Step(
-                                            TopicPartitions.idIn(state),
+                                            state.topicId(),
                                             partition,
-                                            new Place(
-                                                    now.getInteger("segment"),
-                                                    now.getLong("offset")),
+                                            new Place(now.segment(), now.offset()),
                                             to.compareTo(start) < 0 ? start : to));
                         });
         return steps;

@@ -3,7 +3,6 @@ package io.walrus.cli.group;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.walrus.cli.connection.EntryCount;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
@@ -18,6 +17,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.TopicState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -43,7 +43,7 @@ public record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
             Set.of(ErrorCode.NO_COMMAND, ErrorCode.UNSUPPORTED, ErrorCode.FORBIDDEN);
 
     /** A partition's STATE, and its offsets. */
-    private record Entries(JsonObject state, ReadableEntries range) {}
+    private record Entries(TopicState state, ReadableEntries range) {}
 
     public static KafkaGroups none() {
         return new KafkaGroups(List.of(), new JsonObject());
@@ -145,8 +145,9 @@ public record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
     /** Omits the partitions whose leader does not answer. */
     private static Map<String, Entries> entriesOf(
             ServerConnection connection, List<String> partitions) {
-        Map<String, JsonObject> states =
-                askEach(connection, partitions, Command.State::new, new ArrayList<>());
+        Map<String, TopicState> states =
+                TopicStates.in(
+                        askEach(connection, partitions, Command.State::new, new ArrayList<>()));
         Map<String, OffsetRange> ranges = TopicStates.offsets(connection, partitions);
         Map<String, Entries> entries = new HashMap<>();
         states.forEach(
@@ -196,12 +197,8 @@ public record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
             return Future.succeededFuture(KafkaLag.Position.of(index, committed, Optional.empty()));
         }
         var position = KafkaLag.Position.of(index, committed, Optional.of(entries.range()));
-        return EntryCount.of(
-                        connection.client(),
-                        name,
-                        entries.state(),
-                        entries.range(),
-                        committed.orElse(0))
+        return TopicStates.count(
+                        connection, name, entries.state(), entries.range(), committed.orElse(0))
                 .map(count -> position.withLag(count.entries()));
     }
 

@@ -7,6 +7,7 @@ import io.walrus.internal.ControlCharacters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rows under headings, in columns split by spaces. The only class that knows the table library.
@@ -30,7 +31,7 @@ public final class TextTable {
     }
 
     /** A row; null is a cell about which nothing is known. */
-    public TextTable row(Object... cells) {
+    public TextTable row(@Nullable Object... cells) {
         String[] texts = new String[cells.length];
         for (int i = 0; i < cells.length; i++) {
             texts[i] = cells[i] == null ? "-" : ControlCharacters.escape(cells[i].toString());

@@ -1,6 +1,5 @@
 package io.walrus.cli.retention;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
@@ -9,6 +8,7 @@ import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Retention;
+import io.walrus.report.Consequences;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine;
@@ -72,14 +72,10 @@ public final class ClusterRetentionCommand implements Runnable {
                         .numbers("BYTES");
         boolean isAny = false;
         for (Preview preview : previews) {
-            JsonObject excess = preview.json();
-            if (excess.getLong("segments", 0L) > 0) {
+            Consequences.Counts excess = preview.report().counts();
+            if (excess.segments() > 0) {
                 isAny = true;
-                table.row(
-                        preview.topic(),
-                        excess.getLong("segments"),
-                        excess.getLong("entries"),
-                        excess.getLong("bytes"));
+                table.row(preview.topic(), excess.segments(), excess.entries(), excess.bytes());
             }
         }
         return isAny ? Optional.of(table.text()) : Optional.empty();

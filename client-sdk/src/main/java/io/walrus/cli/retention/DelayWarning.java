@@ -1,6 +1,5 @@
 package io.walrus.cli.retention;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.protocol.Command;
@@ -8,6 +7,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.report.TopicState;
 import java.time.Instant;
 import java.util.function.Consumer;
 
@@ -22,9 +22,9 @@ public final class DelayWarning {
     /**
      * @param state the reply to STATE for the topic or partition
      */
-    public DelayWarning(String name, JsonObject state, Consumer<String> notes) {
+    public DelayWarning(String name, TopicState state, Consumer<String> notes) {
         this.topic = Partition.of(name).topic();
-        this.rule = RetentionText.ruleIn(state);
+        this.rule = RetentionText.ruleIn(state.retention());
         this.notes = notes;
     }
 
@@ -32,7 +32,8 @@ public final class DelayWarning {
     public static void check(WalrusCommand root, String name, long notBeforeMillis) {
         if (notBeforeMillis != TopicRecord.NO_TIME
                 && root.connection().ask(new Command.State(name)) instanceof Reply.Json state) {
-            new DelayWarning(name, ServerConnection.json(state), root::note).check(notBeforeMillis);
+            new DelayWarning(name, ServerConnection.report(state, TopicState.class), root::note)
+                    .check(notBeforeMillis);
         }
     }
 

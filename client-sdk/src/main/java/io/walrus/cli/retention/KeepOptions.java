@@ -108,12 +108,12 @@ public final class KeepOptions {
 
     /** Likewise for a topic. Lifting its limits must not let compaction overtake its readers. */
     public Retention rule(CommandLine command, ServerConnection connection, TopicPartitions topic) {
-        Retention current = RetentionText.ruleIn(topic.state());
+        Retention current = RetentionText.ruleIn(topic.state().retention());
         boolean keepsGuard =
                 everything
                         && current.unread()
                         && !dropsUnread
-                        && Preview.isCompacted(topic.state())
+                        && topic.state().isCompacted()
                         && Preview.isSupported(connection, topic.name());
         return keepsGuard ? UNREAD : rule(command, current);
     }

@@ -1,11 +1,12 @@
 package io.walrus.cli.retention;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import io.walrus.report.Consequences;
+import io.walrus.report.MetricsReport;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
@@ -17,14 +18,16 @@ public final class RetentionText {
 
     private RetentionText() {}
 
-    /** Returns the rule in a reply to STATE, METRICS or PREVIEW. */
-    public static Retention ruleIn(JsonObject reply) {
-        return Retention.parse(reply.getString("retention", Retention.EVERYTHING.word()))
-                .orElse(Retention.EVERYTHING);
+    /** Parses the rule in a report. An earlier release sends none, and keeps everything. */
+    public static Retention ruleIn(String word) {
+        return word.isEmpty()
+                ? Retention.EVERYTHING
+                : Retention.parse(word).orElse(Retention.EVERYTHING);
     }
 
     public static Retention clusterRule(ServerConnection connection) {
-        return ruleIn(ServerConnection.json((Reply.Json) connection.call(new Command.Metrics())));
+        Reply reply = connection.call(new Command.Metrics());
+        return ruleIn(ServerConnection.report(reply, MetricsReport.class).retention());
     }
 
     /** What is kept, as the end of a sentence. */
@@ -64,13 +67,13 @@ public final class RetentionText {
     }
 
     private static String effect(Retention rule, Preview preview, int partitions) {
-        JsonObject excess = preview.json();
+        Consequences.Counts excess = preview.report().counts();
         String removed =
-                excess.getLong("segments", 0L) == 0
+                excess.segments() == 0
                         ? "Nothing is removed now."
                         : "Removing " + preview.removed() + ".";
-        long entries = excess.getLong("kept_entries", 0L);
-        long bytes = excess.getLong("kept_bytes", 0L);
+        long entries = excess.keptEntries();
+        long bytes = excess.keptBytes();
         boolean isOver =
                 rule.entries() > 0 && entries > (double) rule.entries() * partitions
                         || rule.bytes() > 0 && bytes > (double) rule.bytes() * partitions;

@@ -1,6 +1,5 @@
 package io.walrus.cli.retention;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
@@ -9,6 +8,7 @@ import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Retention;
+import io.walrus.report.TopicState;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -66,7 +66,7 @@ public final class TopicRetentionCommand implements Runnable {
                     root,
                     connection,
                     partitions,
-                    Optional.of(RetentionText.ruleIn(partitions.state())));
+                    Optional.of(RetentionText.ruleIn(partitions.state().retention())));
         } else {
             show(root, name, partitions.state());
         }
@@ -80,13 +80,13 @@ public final class TopicRetentionCommand implements Runnable {
         var change = new Command.Keep(partitions.name(), own);
         Preview preview = Preview.of(connection, change);
         Retention rule =
-                preview.json().containsKey("retention")
-                                || (own.isEmpty() && Preview.isCompacted(partitions.state()))
-                        ? RetentionText.ruleIn(preview.json())
+                !preview.report().retention().isEmpty()
+                                || (own.isEmpty() && partitions.state().isCompacted())
+                        ? RetentionText.ruleIn(preview.report().retention())
                         : own.orElseGet(() -> RetentionText.clusterRule(connection));
         if (review.allows(root, preview)) {
             connection.call(change);
-            boolean isOwn = own.isPresent() || Preview.isCompacted(partitions.state());
+            boolean isOwn = own.isPresent() || partitions.state().isCompacted();
             root.note("OK: " + RetentionText.result(preview, rule, isOwn, partitions.count()));
         }
     }
@@ -94,7 +94,7 @@ public final class TopicRetentionCommand implements Runnable {
     /** A node of version 0.3.0 would apply the cluster's limits to a compacted topic. */
     private static Optional<Retention> asCluster(
             WalrusCommand root, ServerConnection connection, TopicPartitions topic) {
-        if (!Preview.isCompacted(topic.state())) {
+        if (!topic.state().isCompacted()) {
             return Optional.empty();
         }
         root.note(
@@ -103,18 +103,18 @@ public final class TopicRetentionCommand implements Runnable {
         if (Preview.isSupported(connection, topic.name())) {
             return Optional.empty();
         }
-        Retention current = RetentionText.ruleIn(topic.state());
+        Retention current = RetentionText.ruleIn(topic.state().retention());
         return Optional.of(current.equals(KeepOptions.UNREAD) ? current : Retention.EVERYTHING);
     }
 
-    private static void show(WalrusCommand root, String name, JsonObject state) {
-        String by = state.getString("retention_of", "cluster");
+    private static void show(WalrusCommand root, String name, TopicState state) {
+        String by = state.retentionOf();
         root.writeLine(
                 "%s keeps %s (%s)"
                         .formatted(
                                 name,
                                 RetentionText.kept(
-                                        RetentionText.ruleIn(state),
+                                        RetentionText.ruleIn(state.retention()),
                                         new TopicPartitions(name, state).count()),
                                 by.equals("topic") ? "its own rule" : "the cluster's rule"));
     }

@@ -1,12 +1,10 @@
 package io.walrus.cli.retention;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
-import io.walrus.cli.connection.EntryCount;
 import io.walrus.cli.connection.OpenTransaction;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
@@ -18,6 +16,8 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.client.OffsetRange;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.report.EntryCount;
+import io.walrus.report.TopicState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -120,7 +120,7 @@ final class TopicTrim {
                             cuts.add(
                                     new Cut(
                                             name,
-                                            TopicPartitions.idIn(state),
+                                            state.topicId(),
                                             offset,
                                             offset > range.start(),
                                             count(connection, name, state, range.start(), offset)));
@@ -129,10 +129,9 @@ final class TopicTrim {
     }
 
     private static EntryCount count(
-            ServerConnection connection, String name, JsonObject state, long start, long end) {
+            ServerConnection connection, String name, TopicState state, long start, long end) {
         ReadableEntries range =
                 TopicStates.readable(state, TopicStates.start(state)).withOffsets(start, end);
-        return ServerConnection.await(
-                EntryCount.of(connection.client(), name, state, range, start));
+        return ServerConnection.await(TopicStates.count(connection, name, state, range, start));
     }
 }

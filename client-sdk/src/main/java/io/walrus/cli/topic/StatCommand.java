@@ -101,7 +101,7 @@ public final class StatCommand implements Runnable {
         for (TopicEnd end : ends) {
             entries += end.entries();
             segments += end.place().segment();
-            if (end.leader() != null) {
+            if (end.leader() != 0) {
                 leaders.add(end.leader());
             }
         }

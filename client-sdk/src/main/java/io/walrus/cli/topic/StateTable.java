@@ -11,6 +11,9 @@ import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.report.ReportJson;
+import io.walrus.report.TopicState;
+import io.walrus.report.Usage;
 import io.walrus.text.ByteSize;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,11 +23,6 @@ import java.util.stream.Collectors;
 
 /** The reply to STATE for a person: a line for each segment. */
 final class StateTable {
-
-    static final String BYTES = "bytes";
-    static final String STORED_BYTES = "stored_bytes";
-
-    private static final String REPLICAS = "replicas";
 
     private StateTable() {}
 
@@ -45,125 +43,106 @@ final class StateTable {
             root.writeLine(reply.text());
             return;
         }
-        var partitions = new TopicPartitions(topic, ServerConnection.json(reply));
-        Map<String, JsonObject> states = partitions.states(connection);
-        if (isDetailed) {
-            TopicStates.addUsage(connection, states);
-        }
+        JsonObject json = ServerConnection.json(reply);
+        var partitions = new TopicPartitions(topic, ReportJson.read(json, TopicState.class));
+        Map<String, JsonObject> replies =
+                partitions.isSeveral() ? partitions.replies(connection) : Map.of(topic, json);
+        Map<String, TopicState> states = TopicStates.in(replies);
+        Map<String, Usage> usage = isDetailed ? TopicStates.usage(connection, states) : Map.of();
         KafkaGroups kafka =
                 isDetailed
                         ? KafkaGroups.of(connection, partitions, root::note)
                         : KafkaGroups.none();
         if (format == OutputFormat.JSON) {
-            JsonObject json = partitions.state();
+            usage.forEach((name, sizes) -> replies.get(name).put("usage", ReportJson.write(sizes)));
             if (partitions.isSeveral()) {
-                json.put("partition_states", new JsonArray(List.copyOf(states.values())));
+                json.put("partition_states", new JsonArray(List.copyOf(replies.values())));
             }
-            for (String key : List.of(BYTES, STORED_BYTES)) {
-                TopicStates.usage(states.values(), key).ifPresent(bytes -> json.put(key, bytes));
-            }
+            TopicStates.size(states.keySet(), usage)
+                    .map(ReportJson::write)
+                    .ifPresent(json::mergeIn);
             root.writeLine(
                     (kafka.isEmpty() ? json : json.put("kafka_groups", kafka.json())).encode());
             return;
         }
-        TopicStates.addOpenEntries(connection, states);
-        if (!isDetailed) {
-            states.values().forEach(state -> state.remove(REPLICAS));
-        }
+        boolean hasReplicas = isDetailed && !partitions.state().replicas().isEmpty();
         root.writeLine(
-                table(List.copyOf(states.values()))
+                table(states, TopicStates.openEntries(connection, states), usage, hasReplicas)
                         + (kafka.isEmpty() ? "" : "\n\n" + kafka.table()));
     }
 
-    private static String table(List<JsonObject> partitions) {
-        boolean isPartitioned = partitions.size() > 1;
+    private static String table(
+            Map<String, TopicState> states,
+            Map<String, Long> open,
+            Map<String, Usage> usage,
+            boolean hasReplicas) {
+        boolean isPartitioned = states.size() > 1;
         TextTable table = isPartitioned ? new TextTable().numbers("PARTITION") : new TextTable();
         table.numbers("SEGMENT").words("STATE").numbers("LEADER").numbers("ENTRIES");
-        if (partitions.get(0).containsKey(REPLICAS)) {
+        if (hasReplicas) {
             table.words("REPLICAS").numbers("MISSING");
         }
-        boolean hasSizes = partitions.stream().anyMatch(one -> one.containsKey(TopicStates.USAGE));
-        if (hasSizes) {
+        if (!usage.isEmpty()) {
             table.numbers("SIZE").numbers("STORED");
         }
-        for (int k = 0; k < partitions.size(); k++) {
-            addRows(table, isPartitioned ? List.of(k) : List.of(), partitions.get(k), hasSizes);
-        }
+        states.forEach(
+                (name, state) -> {
+                    for (int segment : numbers(state)) {
+                        List<Object> row =
+                                new ArrayList<>(
+                                        isPartitioned ? List.of(state.partition()) : List.of());
+                        addSegment(row, state, segment, open.get(name));
+                        if (hasReplicas) {
+                            addReplicas(row, state, segment);
+                        }
+                        if (!usage.isEmpty()) {
+                            addSizes(row, usage.get(name), segment);
+                        }
+                        table.row(row.toArray());
+                    }
+                });
         return table.text();
     }
 
-    private static void addRows(
-            TextTable table, List<Object> firstCells, JsonObject state, boolean hasSizes) {
-        JsonObject leaders = state.getJsonObject("segment_leaders", new JsonObject());
-        JsonObject counts = state.getJsonObject("sealed_segments", new JsonObject());
-        JsonObject states = state.getJsonObject("segment_states", new JsonObject());
-        JsonObject compacted = TopicStates.compactedSegments(state);
-        JsonArray missing = state.getJsonArray("missing_segments", new JsonArray());
-        JsonArray givenUp = state.getJsonArray("given_up_segments", new JsonArray());
-
-        for (int segment : numbers(leaders, counts, state)) {
-            String key = Integer.toString(segment);
-            if (!compacted.isEmpty() && !leaders.containsKey(key)) {
-                // Compaction has merged it into an earlier segment.
-                continue;
-            }
-            String known = counts.containsKey(key) ? "sealed" : "open";
-            List<Object> row = new ArrayList<>(firstCells);
-            row.add(segment);
-            String lost = givenUp.contains(segment) ? "given-up" : "missing";
-            JsonObject rest = compacted.getJsonObject(key);
-            String held = rest == null ? states.getString(key, known) : "compacted";
-            row.add(missing.contains(segment) ? lost : held);
-            row.add(leaders.getValue(key));
-            row.add(rest == null ? entries(state, counts, segment) : rest.getValue("records"));
-            addReplicas(row, state, key);
-            if (hasSizes) {
-                addSizes(row, state, key);
-            }
-            table.row(row.toArray());
-        }
+    private static void addSegment(
+            List<Object> row, TopicState state, int segment, Long openEntries) {
+        Long sealed = state.sealedSegments().get(segment);
+        TopicState.Compacted rest = state.compactedSegments().get(segment);
+        String known = sealed != null ? "sealed" : "open";
+        String lost = state.givenUpSegments().contains(segment) ? "given-up" : "missing";
+        String held =
+                rest == null ? state.segmentStates().getOrDefault(segment, known) : "compacted";
+        Object entries = segment == state.currentSegment() ? openEntries : sealed;
+        row.add(segment);
+        row.add(state.missingSegments().contains(segment) ? lost : held);
+        row.add(state.segmentLeaders().get(segment));
+        row.add(rest == null ? entries : rest.records());
     }
 
-    private static void addSizes(List<Object> row, JsonObject state, String segment) {
-        JsonObject size =
-                state.getJsonObject(TopicStates.USAGE, new JsonObject())
-                        .getJsonObject("segments", new JsonObject())
-                        .getJsonObject(segment);
-        for (String key : List.of(BYTES, STORED_BYTES)) {
-            row.add(size == null ? null : ByteSize.text(size.getLong(key)));
-        }
+    private static void addSizes(List<Object> row, Usage usage, int segment) {
+        Usage.Size size = usage == null ? null : usage.segments().get(segment);
+        row.add(size == null ? null : ByteSize.text(size.bytes()));
+        row.add(size == null ? null : ByteSize.text(size.storedBytes()));
     }
 
     /** Who has the segment, and how many replicas it lacks; an earlier release does not say. */
-    private static void addReplicas(List<Object> row, JsonObject state, String segment) {
-        JsonObject replicas = state.getJsonObject(REPLICAS);
-        if (replicas != null) {
-            String nodes =
-                    replicas.getJsonArray(segment, new JsonArray()).stream()
-                            .map(String::valueOf)
-                            .collect(Collectors.joining(","));
-            row.add(nodes.isEmpty() ? null : nodes);
-            row.add(
-                    state.getJsonObject("missing_replicas", new JsonObject())
-                            .getInteger(segment, 0));
-        }
+    private static void addReplicas(List<Object> row, TopicState state, int segment) {
+        String nodes =
+                state.replicas().getOrDefault(segment, List.of()).stream()
+                        .map(String::valueOf)
+                        .collect(Collectors.joining(","));
+        row.add(nodes.isEmpty() ? null : nodes);
+        row.add(state.missingReplicas().getOrDefault(segment, 0));
     }
 
-    private static Object entries(JsonObject state, JsonObject counts, int segment) {
-        Integer open = state.getInteger("current_segment");
-        return open != null && open == segment
-                ? state.getValue("open_segment_entries")
-                : counts.getValue(Integer.toString(segment));
-    }
-
-    /** Every segment that the reply mentions, in order: "10" after "9". */
-    private static TreeSet<Integer> numbers(
-            JsonObject leaders, JsonObject counts, JsonObject state) {
-        TreeSet<Integer> numbers = new TreeSet<>();
-        leaders.fieldNames().forEach(key -> numbers.add(Integer.parseInt(key)));
-        counts.fieldNames().forEach(key -> numbers.add(Integer.parseInt(key)));
-        if (state.getInteger("current_segment") != null) {
-            numbers.add(state.getInteger("current_segment"));
+    /**
+     * Every segment that the reply mentions, unless compaction has merged it into an earlier one.
+     */
+    private static TreeSet<Integer> numbers(TopicState state) {
+        TreeSet<Integer> numbers = new TreeSet<>(state.segmentLeaders().keySet());
+        if (state.compactedSegments().isEmpty()) {
+            numbers.addAll(state.sealedSegments().keySet());
+            numbers.add(state.currentSegment());
         }
         return numbers;
     }

@@ -9,10 +9,8 @@ import io.walrus.cli.retention.RetentionText;
 import io.walrus.client.TopicOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.report.MetricsReport;
-import io.walrus.report.ReportJson;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -146,13 +144,13 @@ final class StorageOptions {
             Map<String, String> settings,
             Optional<Retention> rule) {
         String name = topic.name();
-        boolean wasCompacted = Preview.isCompacted(topic.state());
+        boolean wasCompacted = topic.state().isCompacted();
         Optional<Retention> first = rule;
         Optional<Retention> last = Optional.empty();
         if (stopsCompacting && wasCompacted) {
             // A node of version 0.3.0 would start to remove the records that were read.
             boolean isUnsafe =
-                    RetentionText.ruleIn(topic.state()).equals(KeepOptions.UNREAD)
+                    RetentionText.ruleIn(topic.state().retention()).equals(KeepOptions.UNREAD)
                             && !Preview.isSupported(connection, name);
             first = isUnsafe ? Optional.of(Retention.EVERYTHING) : Optional.empty();
             last = rule;
@@ -193,11 +191,7 @@ final class StorageOptions {
     }
 
     static Optional<String> upgradeWarning(ServerConnection connection) {
-        return ReportJson.read(
-                                        ServerConnection.json(
-                                                (Reply.Json)
-                                                        connection.call(new Command.Metrics())),
-                                        MetricsReport.class)
+        return ServerConnection.report(connection.call(new Command.Metrics()), MetricsReport.class)
                                 .featureLevel()
                         >= LEVEL
                 ? Optional.empty()

@@ -1,6 +1,5 @@
 package io.walrus.cli.topic;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
@@ -12,6 +11,7 @@ import io.walrus.cli.retention.KeepOptions;
 import io.walrus.cli.retention.RetentionText;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
+import io.walrus.report.TopicState;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.util.List;
@@ -57,12 +57,13 @@ final class TopicConfigCommand implements Runnable {
         List<Command> changes = storage.changes(connection, partitions, settings, Optional.empty());
         if (review.allows(root, Preview.of(connection, name, changes))) {
             changes.forEach(connection::call);
-            boolean wasCompacted = Preview.isCompacted(partitions.state());
+            boolean wasCompacted = partitions.state().isCompacted();
             storage.warn(root, connection, name, wasCompacted);
             boolean dropsGuard =
                     wasCompacted
                             && storage.stopsCompacting()
-                            && RetentionText.ruleIn(partitions.state()).equals(KeepOptions.UNREAD);
+                            && RetentionText.ruleIn(partitions.state().retention())
+                                    .equals(KeepOptions.UNREAD);
             root.note(
                     dropsGuard
                             ? "OK: %s now keeps everything, so --keep-unread is off".formatted(name)
@@ -71,11 +72,10 @@ final class TopicConfigCommand implements Runnable {
     }
 
     private static void show(WalrusCommand root, ServerConnection connection, String name) {
-        JsonObject state = TopicPartitions.of(connection, name).state();
-        JsonObject set = state.getJsonObject("settings", new JsonObject());
-        boolean isCompressed =
-                !"uncompressed".equals(set.getString(ConfigCommand.COMPRESSION_TYPE));
-        boolean isCompacted = Preview.isCompacted(state);
+        TopicState state = TopicPartitions.of(connection, name).state();
+        Map<String, String> set = state.settings();
+        boolean isCompressed = !"uncompressed".equals(set.get(ConfigCommand.COMPRESSION_TYPE));
+        boolean isCompacted = state.isCompacted();
         TextTable table = new TextTable().words("OPTION").words("VALUE");
         table.row("compress", isCompressed ? "on" : "off");
         table.row(
@@ -87,9 +87,9 @@ final class TopicConfigCommand implements Runnable {
                 "max-compaction-lag",
                 time(set, ConfigCommand.COMPACTION_LAG_MILLIS_MAX, "unlimited"));
         table.row("tombstone-retention", time(set, ConfigCommand.TOMBSTONE_MILLIS, "1d"));
-        table.row("min-dirty-ratio", set.getString(ConfigCommand.DIRTY_RATIO_MIN, "0.5"));
+        table.row("min-dirty-ratio", set.getOrDefault(ConfigCommand.DIRTY_RATIO_MIN, "0.5"));
         root.writeLine(table.text());
-        if ("awaits_opt_in".equals(state.getString("compaction"))) {
+        if ("awaits_opt_in".equals(state.compaction())) {
             root.note(
                     "%s got cleanup.policy=compact from a release that kept every record. To compact it, run 'walrus topic config %s --compact'."
                             .formatted(name, name));
@@ -97,8 +97,8 @@ final class TopicConfigCommand implements Runnable {
         StorageOptions.upgradeWarning(connection).ifPresent(root::note);
     }
 
-    private static String time(JsonObject settings, String name, String byDefault) {
-        String text = settings.getString(name);
+    private static String time(Map<String, String> settings, String name, String byDefault) {
+        String text = settings.get(name);
         if (text == null) {
             return byDefault;
         }

@@ -1,6 +1,5 @@
 package io.walrus.cli.topic;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
@@ -19,10 +18,12 @@ import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Retention;
+import io.walrus.report.TopicState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -92,7 +93,7 @@ final class TopicCreateCommand implements Runnable {
         ServerConnection connection = root.connect(command, server);
         boolean hasOptions =
                 hasRule || !settings.isEmpty() || replicas != null || partitions != null;
-        Map<String, JsonObject> existing =
+        Map<String, TopicState> existing =
                 hasOptions || review.isDryRun() ? TopicStates.of(connection, names) : Map.of();
         if (partitions != null) {
             existing.forEach(this::checkExisting);
@@ -120,12 +121,7 @@ final class TopicCreateCommand implements Runnable {
                                         one.topic()
                                                 + " already exists, so these options change its settings"));
         if (review.allows(root, previews)) {
-            plans.forEach(
-                    plan ->
-                            apply(
-                                    connection,
-                                    plan,
-                                    existing.getOrDefault(plan.topic(), JsonObject.of())));
+            plans.forEach(plan -> apply(connection, plan, existing.get(plan.topic())));
             root.note("OK");
         }
     }
@@ -165,7 +161,8 @@ final class TopicCreateCommand implements Runnable {
                     Optional.of(
                             storage.stopsCompacting()
                                     ? keep.rule(
-                                            spec.commandLine(), RetentionText.ruleIn(topic.state()))
+                                            spec.commandLine(),
+                                            RetentionText.ruleIn(topic.state().retention()))
                                     : keep.rule(spec.commandLine(), connection, topic));
         }
         var requests = new ArrayList<>(replicasOf(name));
@@ -201,21 +198,21 @@ final class TopicCreateCommand implements Runnable {
         }
     }
 
-    private void apply(ServerConnection connection, Plan plan, JsonObject state) {
+    private void apply(ServerConnection connection, Plan plan, @Nullable TopicState state) {
         Optional<Retention> rule = Optional.empty();
         for (Command request : plan.requests()) {
             connection.call(request);
             rule = request instanceof Command.Keep set ? set.rule() : rule;
         }
         if (rule.isPresent() && plan.preview().filter(Preview::changes).isPresent()) {
-            int count = new TopicPartitions(plan.topic(), state).count();
+            int count = state == null ? 1 : new TopicPartitions(plan.topic(), state).count();
             group.root().note(RetentionText.result(plan.preview().get(), rule.get(), true, count));
         }
-        storage.warn(group.root(), connection, plan.topic(), Preview.isCompacted(state));
+        storage.warn(group.root(), connection, plan.topic(), state != null && state.isCompacted());
     }
 
     /** More partitions change where keys go, so that must not happen as a side effect. */
-    private void checkExisting(String name, JsonObject state) {
+    private void checkExisting(String name, TopicState state) {
         int existing = new TopicPartitions(name, state).count();
         if (existing != partitions) {
             throw new CliFailure(

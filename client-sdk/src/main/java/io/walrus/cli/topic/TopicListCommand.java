@@ -1,6 +1,5 @@
 package io.walrus.cli.topic;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicStates;
@@ -8,13 +7,13 @@ import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.report.TopicState;
+import io.walrus.report.Usage;
 import io.walrus.text.ByteSize;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -64,9 +63,10 @@ final class TopicListCommand implements Runnable {
 
     /** A column appears only if a topic needs it, after those that earlier releases print. */
     private static String table(ServerConnection connection, List<String> names) {
-        Map<String, Map<String, JsonObject>> topics = TopicStates.byTopic(connection, names);
-        Map<String, JsonObject> states = TopicStates.flatten(topics);
-        TopicStates.addEntries(connection, states);
+        Map<String, Map<String, TopicState>> topics = TopicStates.byTopic(connection, names);
+        Map<String, TopicState> states = TopicStates.flatten(topics);
+        Map<String, Long> open = TopicStates.openEntries(connection, states);
+        Map<String, Long> entries = TopicStates.entries(connection, states, open);
         TextTable table =
                 new TextTable()
                         .words("TOPIC")
@@ -74,7 +74,7 @@ final class TopicListCommand implements Runnable {
                         .numbers("LEADER")
                         .numbers("ENTRIES");
         boolean isReplicated =
-                states.values().stream().anyMatch(state -> state.containsKey("replicas_wanted"));
+                states.values().stream().anyMatch(state -> state.replicasWanted() > 0);
         if (isReplicated) {
             table.numbers("REPLICAS").numbers("MISSING");
         }
@@ -82,77 +82,66 @@ final class TopicListCommand implements Runnable {
         if (isPartitioned) {
             table.numbers("PARTITIONS");
         }
-        boolean isCompressed = addUsage(connection, states);
+        // Only a sealed segment can be compressed.
+        Map<String, Usage> usage =
+                states.values().stream().anyMatch(state -> TopicStates.sealedEntries(state) > 0)
+                        ? TopicStates.usage(connection, states)
+                        : Map.of();
+        boolean isCompressed =
+                usage.values().stream()
+                        .anyMatch(one -> one.total().bytes() != one.total().storedBytes());
         if (isCompressed) {
             table.numbers("SIZE").numbers("STORED");
         }
         topics.forEach(
                 (name, partitions) -> {
-                    List<Object> row = row(name, List.copyOf(partitions.values()), isReplicated);
+                    String count =
+                            partitions.keySet().stream().mapToLong(entries::get).sum()
+                                    + (open.keySet().containsAll(partitions.keySet()) ? "" : "+");
+                    List<Object> row =
+                            row(name, List.copyOf(partitions.values()), count, isReplicated);
                     if (isPartitioned) {
                         row.add(partitions.size());
                     }
                     if (isCompressed) {
-                        row.add(size(partitions.values(), StateTable.BYTES));
-                        row.add(size(partitions.values(), StateTable.STORED_BYTES));
+                        Optional<Usage.Size> size = TopicStates.size(partitions.keySet(), usage);
+                        row.add(size.map(Usage.Size::bytes).map(ByteSize::text).orElse(null));
+                        row.add(size.map(Usage.Size::storedBytes).map(ByteSize::text).orElse(null));
                     }
                     table.row(row.toArray());
                 });
         return table.text();
     }
 
-    /** Returns whether any partition is compressed, which needs a sealed segment. */
-    private static boolean addUsage(ServerConnection connection, Map<String, JsonObject> states) {
-        if (states.values().stream().anyMatch(state -> TopicStates.sealedEntries(state) > 0)) {
-            TopicStates.addUsage(connection, states);
-        }
-        return states.values().stream()
-                .map(state -> state.getJsonObject(TopicStates.USAGE))
-                .filter(Objects::nonNull)
-                .anyMatch(
-                        size ->
-                                !size.getLong(StateTable.BYTES)
-                                        .equals(size.getLong(StateTable.STORED_BYTES)));
-    }
-
-    private static String size(Collection<JsonObject> states, String key) {
-        OptionalLong bytes = TopicStates.usage(states, key);
-        return bytes.isPresent() ? ByteSize.text(bytes.getAsLong()) : null;
-    }
-
-    private static List<Object> row(String name, List<JsonObject> states, boolean isReplicated) {
+    private static List<Object> row(
+            String name, List<TopicState> states, String entries, boolean isReplicated) {
         String leaders =
                 states.stream()
-                        .map(state -> state.getInteger("leader_node"))
-                        .filter(Objects::nonNull)
+                        .map(TopicState::leaderNode)
+                        .filter(node -> node != 0)
                         .distinct()
                         .sorted()
                         .map(String::valueOf)
                         .collect(Collectors.joining(","));
         List<Object> row = new ArrayList<>();
         row.add(name);
-        row.add(
-                states.stream()
-                        .map(TopicListCommand::segments)
-                        .filter(Objects::nonNull)
-                        .reduce(Integer::sum)
-                        .orElse(null));
+        row.add(states.stream().mapToInt(TopicListCommand::segments).sum());
         row.add(leaders.isEmpty() ? null : leaders);
-        row.add(TopicStates.entries(states));
+        row.add(entries);
         if (isReplicated) {
-            row.add(states.get(0).getValue("replicas_wanted"));
-            row.add(states.stream().mapToLong(TopicStates::missingReplicas).sum());
+            row.add(states.get(0).replicasWanted());
+            row.add(
+                    states.stream()
+                            .flatMap(state -> state.missingReplicas().values().stream())
+                            .reduce(0, Integer::sum));
         }
         return row;
     }
 
-    /** Null if the server does not say. */
-    private static Integer segments(JsonObject state) {
-        if (!TopicStates.compactedSegments(state).isEmpty()) {
-            // Compaction merges segments, so their numbers have gaps.
-            return state.getJsonObject("segment_leaders").size();
-        }
-        Integer last = state.getInteger("current_segment");
-        return last == null ? null : last - state.getInteger("first_segment", 1) + 1;
+    /** Compaction merges segments, so their numbers have gaps. */
+    private static int segments(TopicState state) {
+        return state.compactedSegments().isEmpty()
+                ? state.currentSegment() - state.firstSegment() + 1
+                : state.segmentLeaders().size();
     }
 }

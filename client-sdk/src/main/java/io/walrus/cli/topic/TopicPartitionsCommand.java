@@ -1,7 +1,6 @@
 package io.walrus.cli.topic;
 
 import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.WalrusCommand;
@@ -18,6 +17,9 @@ import io.walrus.cli.output.TextTable;
 import io.walrus.client.OffsetRange;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.report.ReportJson;
+import io.walrus.report.ReportJson.OmitEmpty;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -63,8 +65,11 @@ final class TopicPartitionsCommand implements Runnable {
         ServerConnection connection = root.connect(spec.commandLine(), server);
         TopicPartitions partitions = TopicPartitions.of(connection, name);
         if (count == null) {
-            JsonArray rows = describe(connection, partitions);
-            root.writeLine(output.format() == OutputFormat.JSON ? rows.encode() : table(rows));
+            List<Row> rows = describe(connection, partitions);
+            root.writeLine(
+                    output.format() == OutputFormat.JSON
+                            ? new JsonArray(rows.stream().map(ReportJson::write).toList()).encode()
+                            : table(rows));
         } else if (count < partitions.count()) {
             throw new CliFailure(
                     ExitCode.REFUSED,
@@ -75,37 +80,42 @@ final class TopicPartitionsCommand implements Runnable {
         } else if (review.allows(
                 root, Preview.of(connection, new RecordCommand.Partitions(name, count)))) {
             connection.call(
-                    TopicPartitions.idIn(partitions.state()),
-                    new RecordCommand.Partitions(name, count));
+                    partitions.state().topicId(), new RecordCommand.Partitions(name, count));
             root.note(
                     "OK: %s now has %d partitions instead of %d. Existing entries stay where they are, but most keys now map to a different partition."
                             .formatted(name, count, partitions.count()));
         }
     }
 
-    private static JsonArray describe(ServerConnection connection, TopicPartitions partitions) {
-        Map<String, OffsetRange> ranges = TopicStates.offsets(connection, partitions.names());
-        var rows = new JsonArray();
-        partitions
-                .states(connection)
-                .forEach(
-                        (name, state) -> {
-                            var row =
-                                    new JsonObject()
-                                            .put("partition", Partition.of(name).index())
-                                            .put("leader", state.getValue("leader_node"));
-                            OffsetRange range = ranges.get(name);
-                            if (range != null) {
-                                row.put("start", range.start())
-                                        .put("end", range.end())
-                                        .put("entries", range.end() - range.start());
-                            }
-                            rows.add(row);
-                        });
-        return rows;
+    /** The offsets are null if the leader does not report them. */
+    private record Row(
+            int partition,
+            int leader,
+            @OmitEmpty @Nullable Long start,
+            @OmitEmpty @Nullable Long end,
+            @OmitEmpty @Nullable Long entries) {
+        static Row of(String name, int leader, @Nullable OffsetRange range) {
+            int index = Partition.of(name).index();
+            return range == null
+                    ? new Row(index, leader, null, null, null)
+                    : new Row(
+                            index, leader, range.start(), range.end(), range.end() - range.start());
+        }
     }
 
-    private static String table(JsonArray rows) {
+    private static List<Row> describe(ServerConnection connection, TopicPartitions partitions) {
+        Map<String, OffsetRange> ranges = TopicStates.offsets(connection, partitions.names());
+        return partitions.states(connection).entrySet().stream()
+                .map(
+                        one ->
+                                Row.of(
+                                        one.getKey(),
+                                        one.getValue().leaderNode(),
+                                        ranges.get(one.getKey())))
+                .toList();
+    }
+
+    private static String table(List<Row> rows) {
         TextTable table =
                 new TextTable()
                         .numbers("PARTITION")
@@ -113,15 +123,7 @@ final class TopicPartitionsCommand implements Runnable {
                         .numbers("START")
                         .numbers("END")
                         .numbers("ENTRIES");
-        for (Object element : rows) {
-            var row = (JsonObject) element;
-            table.row(
-                    row.getValue("partition"),
-                    row.getValue("leader"),
-                    row.getValue("start"),
-                    row.getValue("end"),
-                    row.getValue("entries"));
-        }
+        rows.forEach(row -> table.row(row.partition, row.leader, row.start, row.end, row.entries));
         return table.text();
     }
 }

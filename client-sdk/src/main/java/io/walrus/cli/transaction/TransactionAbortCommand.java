@@ -3,7 +3,6 @@ package io.walrus.cli.transaction;
 import static io.walrus.cli.transaction.TransactionReplies.ask;
 import static io.walrus.cli.transaction.TransactionReplies.idOf;
 import static io.walrus.cli.transaction.TransactionReplies.requireComplete;
-import static io.walrus.cli.transaction.TransactionReplies.rows;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.WalrusCommand;
@@ -15,6 +14,9 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.report.ReportJson;
+import io.walrus.report.TransactionList;
+import io.walrus.report.TransactionList.Transaction;
 import java.util.Comparator;
 import java.util.Optional;
 import picocli.CommandLine;
@@ -47,10 +49,11 @@ final class TransactionAbortCommand implements Runnable {
         WalrusCommand root = WalrusCommand.rootOf(spec);
         TransactionCommand.Show request = name.request(spec.commandLine());
         ServerConnection connection = root.connect(spec.commandLine(), server);
-        JsonObject found = latestIn(ask(connection, request));
-        long number = found.getLong("number");
+        Transaction found =
+                latestIn(ReportJson.read(ask(connection, request), TransactionList.class));
+        long number = found.number();
         String subject = "transaction %d of %s".formatted(number, idOf(found));
-        if (found.getString("state").equals("open")) {
+        if (found.state().equals("open")) {
             confirm(root, subject);
         }
         // The number protects a later transaction that the producer has begun meanwhile.
@@ -73,11 +76,11 @@ final class TransactionAbortCommand implements Runnable {
     }
 
     /** Only the latest transaction of an id can be open. */
-    private JsonObject latestIn(JsonObject report) {
-        Optional<JsonObject> latest =
-                rows(report, "transactions").stream()
-                        .filter(one -> one.containsKey("number"))
-                        .max(Comparator.comparingLong(one -> one.getLong("number")));
+    private Transaction latestIn(TransactionList report) {
+        Optional<Transaction> latest =
+                report.transactions().stream()
+                        .filter(one -> one.number() != 0)
+                        .max(Comparator.comparingLong(Transaction::number));
         if (latest.isEmpty()) {
             requireComplete(report);
         }

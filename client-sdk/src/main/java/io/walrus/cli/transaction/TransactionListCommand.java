@@ -5,7 +5,6 @@ import static io.walrus.cli.transaction.TransactionReplies.changesOf;
 import static io.walrus.cli.transaction.TransactionReplies.duration;
 import static io.walrus.cli.transaction.TransactionReplies.idOf;
 import static io.walrus.cli.transaction.TransactionReplies.requireComplete;
-import static io.walrus.cli.transaction.TransactionReplies.rows;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.WalrusCommand;
@@ -14,6 +13,9 @@ import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.report.ReportJson;
+import io.walrus.report.TransactionList;
+import io.walrus.report.TransactionList.Transaction;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -38,18 +40,17 @@ final class TransactionListCommand implements Runnable {
     @Override
     public void run() {
         WalrusCommand root = WalrusCommand.rootOf(spec);
-        JsonObject report =
+        JsonObject json =
                 ask(root.connect(spec.commandLine(), server), new TransactionCommand.ListAll());
-        List<JsonObject> all = rows(report, "transactions");
+        TransactionList report = ReportJson.read(json, TransactionList.class);
+        List<Transaction> all = report.transactions();
         if (output.format() == OutputFormat.JSON) {
-            root.writeLine(report.encode());
+            root.writeLine(json.encode());
         } else if (!all.isEmpty()) {
             root.writeLine(table(all));
         }
-        if (report.getInteger("total") > all.size()) {
-            root.note(
-                    "These are the oldest of %,d transactions."
-                            .formatted(report.getInteger("total")));
+        if (report.total() > all.size()) {
+            root.note("These are the oldest of %,d transactions.".formatted(report.total()));
         }
         requireComplete(report);
         if (all.isEmpty()) {
@@ -57,7 +58,7 @@ final class TransactionListCommand implements Runnable {
         }
     }
 
-    private static String table(List<JsonObject> all) {
+    private static String table(List<Transaction> all) {
         TextTable table =
                 new TextTable()
                         .words("NUMBER")
@@ -66,13 +67,13 @@ final class TransactionListCommand implements Runnable {
                         .numbers("AGE")
                         .numbers("TIMEOUT")
                         .words("CHANGES");
-        for (JsonObject one : all) {
+        for (Transaction one : all) {
             table.row(
-                    one.getLong("number"),
+                    one.number(),
                     idOf(one),
-                    one.getString("state"),
-                    duration(one.getLong("age_millis")),
-                    duration(one.getLong("timeout_millis")),
+                    one.state(),
+                    duration(one.ageMillis().orElseThrow()),
+                    duration(one.timeoutMillis()),
                     String.join(", ", changesOf(one)));
         }
         return table.text();

@@ -8,6 +8,8 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.report.TransactionList;
+import io.walrus.report.TransactionList.Transaction;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,14 +31,9 @@ final class TransactionReplies {
         return ServerConnection.json((Reply.Json) reply);
     }
 
-    static List<JsonObject> rows(JsonObject json, String key) {
-        return json.getJsonArray(key).stream().map(JsonObject.class::cast).toList();
-    }
-
     /** A script must not take a partial report for the whole. */
-    static void requireComplete(JsonObject report) {
-        List<String> problems =
-                report.getJsonArray("problems").stream().map(String::valueOf).toList();
+    static void requireComplete(TransactionList report) {
+        List<String> problems = report.problems();
         if (!problems.isEmpty()) {
             throw new CliFailure(
                     ExitCode.REFUSED,
@@ -45,35 +42,30 @@ final class TransactionReplies {
         }
     }
 
-    static String idOf(JsonObject transaction) {
-        return EntryField.printable(transaction.getString("id"));
+    static String idOf(Transaction transaction) {
+        return EntryField.printable(transaction.id());
     }
 
     static String duration(long millis) {
         return TimeSpan.text(Duration.ofMillis(millis < 1_000 ? millis : millis - millis % 1_000));
     }
 
-    static List<String> changesOf(JsonObject transaction) {
+    static List<String> changesOf(Transaction transaction) {
         var changes = new ArrayList<String>();
-        rows(transaction, "participants").forEach(part -> changes.add(describe(part)));
-        int omitted = transaction.getInteger("participant_count") - changes.size();
+        transaction.participants().forEach(part -> changes.add(describe(part)));
+        int omitted = transaction.participantCount() - changes.size();
         if (omitted > 0) {
             changes.add(omitted + " not shown");
         }
         return changes;
     }
 
-    private static String describe(JsonObject part) {
-        return switch (part.getString("kind")) {
-            case "records" -> "records in " + part.getString("topic");
+    private static String describe(TransactionList.Change part) {
+        return switch (part.kind()) {
+            case "records" -> "records in " + part.topic();
             case "kafka_offsets" -> "offsets of a Kafka group";
             case "deleted" -> "a deleted topic or group";
-            default ->
-                    "%s %s of %s"
-                            .formatted(
-                                    part.getString("kind"),
-                                    part.getString("name"),
-                                    part.getString("topic"));
+            default -> "%s %s of %s".formatted(part.kind(), part.name(), part.topic());
         };
     }
 }

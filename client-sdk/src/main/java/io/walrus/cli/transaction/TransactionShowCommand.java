@@ -5,7 +5,6 @@ import static io.walrus.cli.transaction.TransactionReplies.changesOf;
 import static io.walrus.cli.transaction.TransactionReplies.duration;
 import static io.walrus.cli.transaction.TransactionReplies.idOf;
 import static io.walrus.cli.transaction.TransactionReplies.requireComplete;
-import static io.walrus.cli.transaction.TransactionReplies.rows;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.WalrusCommand;
@@ -15,6 +14,9 @@ import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.report.ReportJson;
+import io.walrus.report.TransactionList;
+import io.walrus.report.TransactionList.Transaction;
 import java.time.Instant;
 import java.util.List;
 import picocli.CommandLine;
@@ -42,13 +44,12 @@ final class TransactionShowCommand implements Runnable {
     public void run() {
         WalrusCommand root = WalrusCommand.rootOf(spec);
         TransactionCommand.Show request = name.request(spec.commandLine());
-        JsonObject report = ask(root.connect(spec.commandLine(), server), request);
+        JsonObject json = ask(root.connect(spec.commandLine(), server), request);
+        TransactionList report = ReportJson.read(json, TransactionList.class);
         List<String> found =
-                rows(report, "transactions").stream()
-                        .map(TransactionShowCommand::describe)
-                        .toList();
+                report.transactions().stream().map(TransactionShowCommand::describe).toList();
         if (output.format() == OutputFormat.JSON) {
-            root.writeLine(report.encode());
+            root.writeLine(json.encode());
         } else if (!found.isEmpty()) {
             root.writeLine(String.join("\n\n", found));
         }
@@ -58,9 +59,9 @@ final class TransactionShowCommand implements Runnable {
         }
     }
 
-    private static String describe(JsonObject one) {
-        String state = one.getString("state");
-        if (!one.containsKey("number")) {
+    private static String describe(Transaction one) {
+        String state = one.state();
+        if (one.number() == 0) {
             return "%s has no unfinished transaction.%s"
                     .formatted(
                             idOf(one),
@@ -69,22 +70,20 @@ final class TransactionShowCommand implements Runnable {
         TextTable facts =
                 new TextTable()
                         .words("transaction")
-                        .words(one.getLong("number").toString())
+                        .words(Long.toString(one.number()))
                         .row("id", idOf(one))
                         .row("state", state)
-                        .row("began", Instant.ofEpochMilli(one.getLong("start_millis")))
-                        .row("age", duration(one.getLong("age_millis")))
-                        .row("timeout", duration(one.getLong("timeout_millis")))
-                        .row(
-                                "producer",
-                                one.getLong("producer") + ", epoch " + one.getInteger("epoch"))
-                        .row("coordinator node", one.getInteger("coordinator"));
+                        .row("began", Instant.ofEpochMilli(one.startMillis().orElseThrow()))
+                        .row("age", duration(one.ageMillis().orElseThrow()))
+                        .row("timeout", duration(one.timeoutMillis()))
+                        .row("producer", one.producer() + ", epoch " + one.epoch())
+                        .row("coordinator node", one.coordinator().orElse(null));
         changesOf(one).forEach(change -> facts.row("changes", change));
         return facts.text() + "\n\n" + readersOf(one);
     }
 
-    private static String readersOf(JsonObject transaction) {
-        List<JsonObject> readers = rows(transaction, "readers");
+    private static String readersOf(Transaction transaction) {
+        List<TransactionList.Reader> readers = transaction.readers().orElse(List.of());
         if (readers.isEmpty()) {
             return "No cursor or group was found before its records.";
         }
@@ -96,16 +95,16 @@ final class TransactionShowCommand implements Runnable {
                         .numbers("OFFSET")
                         .numbers("STOPS AT")
                         .numbers("LAG");
-        for (JsonObject one : readers) {
+        for (TransactionList.Reader one : readers) {
             table.row(
-                    EntryField.printable(one.getString("name")),
-                    one.getString("kind"),
-                    one.getString("topic"),
-                    one.getLong("offset"),
-                    one.getLong("stops_at"),
-                    one.getLong("lag"));
+                    EntryField.printable(one.name()),
+                    one.kind(),
+                    one.topic(),
+                    one.offset(),
+                    one.stopsAt(),
+                    one.lag());
         }
-        int omitted = transaction.getInteger("reader_count") - readers.size();
+        int omitted = transaction.readerCount().orElseThrow() - readers.size();
         return table.text() + (omitted > 0 ? "\nand %,d more".formatted(omitted) : "");
     }
 }

@@ -1,9 +1,8 @@
 package io.walrus.cli.transfer;
 
-import io.vertx.core.json.JsonObject;
-import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.protocol.ConfigCommand;
+import io.walrus.report.TopicState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
@@ -16,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * @param state the partition's STATE before the export
  * @param since no tombstone that the file needs was compacted before this time
  */
-record TombstoneDeadline(JsonObject state, Instant since) {
+record TombstoneDeadline(TopicState state, Instant since) {
 
     /**
      * @param last the partition's last line in the file, if the export resumes
      */
-    static TombstoneDeadline of(JsonObject state, @Nullable EntryLine last, Instant now) {
+    static TombstoneDeadline of(TopicState state, @Nullable EntryLine last, Instant now) {
         return last != null && compactedEnd(state) > last.topicOffset() + 1
                 ? new TombstoneDeadline(
                         state, Objects.requireNonNullElse(last.time(), Instant.EPOCH))
@@ -30,8 +29,7 @@ record TombstoneDeadline(JsonObject state, Instant since) {
 
     /** Whether the partition has holes, or may get some. */
     boolean applies() {
-        return "on".equals(state.getString("compaction"))
-                || !TopicStates.compactedSegments(state).isEmpty();
+        return state.isCompacted() || !state.compactedSegments().isEmpty();
     }
 
     /** Whether a tombstone may have been removed before the export began at that time. */
@@ -40,21 +38,19 @@ record TombstoneDeadline(JsonObject state, Instant since) {
     }
 
     /** Whether one may have been removed during the export, given the STATE after it. */
-    boolean wasMissedDuring(JsonObject after, Instant end) {
-        return !TopicStates.compactedSegments(state).equals(TopicStates.compactedSegments(after))
-                && hasPassed(end);
+    boolean wasMissedDuring(TopicState after, Instant end) {
+        return !state.compactedSegments().equals(after.compactedSegments()) && hasPassed(end);
     }
 
     private boolean hasPassed(Instant now) {
-        JsonObject settings = state.getJsonObject("settings", JsonObject.of());
-        Duration retention = Duration.ofMillis(ConfigCommand.tombstoneMillisIn(settings.getMap()));
+
+        Duration retention = Duration.ofMillis(ConfigCommand.tombstoneMillisIn(state.settings()));
         return Duration.between(since, now).compareTo(retention) >= 0;
     }
 
-    private static long compactedEnd(JsonObject state) {
-        JsonObject segments = TopicStates.compactedSegments(state);
-        return segments.fieldNames().stream()
-                .mapToLong(number -> segments.getJsonObject(number).getLong("end_offset"))
+    private static long compactedEnd(TopicState state) {
+        return state.compactedSegments().values().stream()
+                .mapToLong(TopicState.Compacted::endOffset)
                 .max()
                 .orElse(0);
     }

@@ -1,6 +1,5 @@
 package io.walrus.cli.transfer;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.EntryQueue;
@@ -8,7 +7,6 @@ import io.walrus.cli.connection.OpenTransaction;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
-import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.EntryWriter;
@@ -22,6 +20,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
+import io.walrus.report.TopicState;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -192,11 +191,11 @@ public final class TopicExportCommand implements Runnable {
         var ranges = new ArrayList<Range>();
         Instant now = Instant.now();
         stops.clear();
-        for (Map.Entry<String, JsonObject> state : partitions.states(connection).entrySet()) {
+        for (Map.Entry<String, TopicState> state : partitions.states(connection).entrySet()) {
             String name = state.getKey();
-            long topicId = TopicPartitions.idIn(state.getValue());
+            long topicId = state.getValue().topicId();
             EntryLine last = unmatched.remove(Partition.of(name).index());
-            if (last != null && !TopicStates.compactedSegments(state.getValue()).isEmpty()) {
+            if (last != null && !state.getValue().compactedSegments().isEmpty()) {
                 last = relocated(connection, name, last);
             }
             Place start =
@@ -252,7 +251,7 @@ public final class TopicExportCommand implements Runnable {
                 : line;
     }
 
-    private Place stableEnd(ServerConnection connection, String name, JsonObject state) {
+    private Place stableEnd(ServerConnection connection, String name, TopicState state) {
         Place end = connection.retry(() -> connection.client().stableEnd(name));
         Optional<OpenTransaction> open = OpenTransaction.in(connection, name, state);
         open.ifPresent(found -> stops.put(name, found));

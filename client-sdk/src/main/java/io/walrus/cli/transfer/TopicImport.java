@@ -1,8 +1,6 @@
 package io.walrus.cli.transfer;
 
 import io.vertx.core.json.Json;
-import io.vertx.core.json.JsonObject;
-import io.walrus.cli.command.Preview;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
@@ -19,6 +17,7 @@ import io.walrus.client.AppendId;
 import io.walrus.client.WalrusClient;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.report.TopicState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,11 +45,8 @@ final class TopicImport {
 
     /** One partition, with its id and its open segment when the import began. */
     private record Target(String name, long topicId, int openSegment) {
-        Target(Map.Entry<String, JsonObject> state) {
-            this(
-                    state.getKey(),
-                    TopicPartitions.idIn(state.getValue()),
-                    state.getValue().getInteger("current_segment", 1));
+        Target(Map.Entry<String, TopicState> state) {
+            this(state.getKey(), state.getValue().topicId(), state.getValue().currentSegment());
         }
     }
 
@@ -103,7 +99,7 @@ final class TopicImport {
         this.source = source;
         this.file = file;
         this.delays = delays;
-        this.expectsKeys = Preview.isCompacted(partitions.state());
+        this.expectsKeys = partitions.state().isCompacted();
         this.notes = notes;
         if (file == null || !Files.exists(file)) {
             progress = ImportProgress.start(topic, first.topicId(), routing, first.openSegment());

@@ -43,11 +43,11 @@ final class TopicCreation {
      * create it.
      */
     static Future<Void> group(TopicGroup group, TopicGroupOptions options) {
-        return group.state()
+        return group.report()
                 .compose(
                         // The node refuses to add ordering to an existing group, with a reason.
                         state ->
-                                options.isOrderedByKey() && !state.getBoolean("by_key", false)
+                                options.isOrderedByKey() && !state.byKey()
                                         ? create(group, options)
                                         : Future.succeededFuture(),
                         failure ->

@@ -4,7 +4,9 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
+import io.walrus.report.ReportJson;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,18 +43,19 @@ public final class KafkaGroupCodecs {
 
     /** KCONFIG for one group. */
     public static final ReplyCodec<KafkaGroupSettings> CONFIGS =
-            ReplyCodec.json(
-                    set -> JsonObject.of("configs", set.configs(), "topics", set.topics()),
-                    json ->
-                            new KafkaGroupSettings(
-                                    mapOf(json.getJsonObject("configs"), JsonObject::getString),
-                                    ReplyCodecs.strings(json.getJsonArray("topics"))));
+            ReplyCodec.of(KafkaGroupSettings.class);
 
     /** KCONFIG without a group: the groups that have configs. */
     public static final ReplyCodec<List<String>> CONFIGURED =
             ReplyCodec.json(
                     groups -> JsonObject.of("groups", groups),
                     json -> ReplyCodecs.strings(json.getJsonArray("groups")));
+
+    private record State(String state, String groupProtocol, String assignor, int memberCount) {}
+
+    /** A coordinator of an earlier release sends no states. */
+    private record Listed(
+            Map<String, List<String>> groups, Map<String, JsonObject> states, int omitted) {}
 
     private KafkaGroupCodecs() {}
 
@@ -64,72 +67,53 @@ public final class KafkaGroupCodecs {
                     values.forEach((group, value) -> json.put(group, encoder.apply(value)));
                     return json;
                 },
-                json -> mapOf(json, decoder));
-    }
-
-    private static <V> Map<String, V> mapOf(
-            JsonObject json, BiFunction<JsonObject, String, V> field) {
-        var values = new TreeMap<String, V>();
-        json.fieldNames().forEach(name -> values.put(name, field.apply(json, name)));
-        return values;
+                json -> {
+                    var values = new TreeMap<String, V>();
+                    json.fieldNames().forEach(name -> values.put(name, decoder.apply(json, name)));
+                    return values;
+                });
     }
 
     private static JsonObject toJson(KafkaGroupList list) {
         var room = new Room();
-        var topics = new JsonObject();
-        var states = new JsonObject();
+        var topics = new LinkedHashMap<String, List<String>>();
+        var states = new LinkedHashMap<String, JsonObject>();
         for (KafkaGroupStatus status : list.groups()) {
             String name = status.group().name();
-            var names = new JsonArray(List.copyOf(status.group().topics()));
+            List<String> names = List.copyOf(status.group().topics());
             JsonObject state = state(status);
             if (room.take(name, name, names, state)) {
                 topics.put(name, names);
                 states.put(name, state);
             }
         }
-        return new JsonObject()
-                .put("groups", topics)
-                .put("states", states)
-                .put("omitted", list.omitted() + list.groups().size() - topics.size());
+        int omitted = list.omitted() + list.groups().size() - topics.size();
+        return ReportJson.write(new Listed(topics, states, omitted));
     }
 
-    /** A coordinator of an earlier release sends no states. */
     private static KafkaGroupList listIn(JsonObject json) {
-        JsonObject topics = json.getJsonObject("groups");
-        JsonObject states = json.getJsonObject("states", new JsonObject());
+        Listed listed = ReportJson.read(json, Listed.class);
         var groups = new ArrayList<KafkaGroupStatus>();
-        for (String name : topics.fieldNames()) {
-            groups.add(
-                    statusIn(
-                            states.getJsonObject(name, new JsonObject()),
-                            name,
-                            new TreeSet<>(ReplyCodecs.strings(topics.getJsonArray(name)))));
-        }
-        return new KafkaGroupList(groups, json.getInteger("omitted", 0));
+        listed.groups.forEach(
+                (name, topics) -> {
+                    JsonObject state = listed.states.getOrDefault(name, new JsonObject());
+                    groups.add(statusIn(state, name, new TreeSet<>(topics)));
+                });
+        return new KafkaGroupList(groups, listed.omitted);
     }
 
     private static JsonObject state(KafkaGroupStatus status) {
         KafkaGroup group = status.group();
-        return group.isDescribed()
-                ? new JsonObject()
-                        .put("state", group.state())
-                        .put("group_protocol", group.protocol())
-                        .put("assignor", group.assignor())
-                        .put("member_count", status.memberCount())
-                : new JsonObject();
+        var state =
+                new State(group.state(), group.protocol(), group.assignor(), status.memberCount());
+        return group.isDescribed() ? ReportJson.write(state) : new JsonObject();
     }
 
     private static JsonObject withMembers(KafkaGroupStatus status) {
         var room = new Room();
         var members = new JsonArray();
         for (KafkaGroup.Member member : status.members()) {
-            JsonObject json =
-                    new JsonObject()
-                            .put("id", member.id())
-                            .put("instance_id", member.instanceId())
-                            .put("client_id", member.clientId())
-                            .put("host", member.host())
-                            .put("assignment", member.assignment());
+            JsonObject json = ReportJson.write(member);
             if (room.take(json)) {
                 members.add(json);
             }
@@ -138,31 +122,29 @@ public final class KafkaGroupCodecs {
     }
 
     private static KafkaGroupStatus statusIn(JsonObject json, String name, Set<String> topics) {
+        State state = ReportJson.read(json, State.class);
         var group =
                 new KafkaGroup(
                         name,
-                        json.getString("group_protocol", ""),
-                        json.getString("state", ""),
-                        json.getString("assignor", ""),
+                        state.groupProtocol,
+                        state.state,
+                        state.assignor,
                         topics,
                         json.getJsonArray("members", new JsonArray()).stream()
                                 .map(member -> memberIn((JsonObject) member))
                                 .toList());
-        return new KafkaGroupStatus(group, json.getInteger("member_count", 0));
+        return new KafkaGroupStatus(group, state.memberCount);
     }
 
+    /** A dynamic member's instance id is null, which a report would read as an empty string. */
     private static KafkaGroup.Member memberIn(JsonObject json) {
+        KafkaGroup.Member one = ReportJson.read(json, KafkaGroup.Member.class);
         return new KafkaGroup.Member(
-                json.getString("id"),
+                one.id(),
                 json.getString("instance_id"),
-                json.getString("client_id"),
-                json.getString("host"),
-                mapOf(
-                        json.getJsonObject("assignment"),
-                        (byTopic, topic) ->
-                                byTopic.getJsonArray(topic).stream()
-                                        .map(Integer.class::cast)
-                                        .toList()));
+                one.clientId(),
+                one.host(),
+                one.assignment());
     }
 
     /** Keeps one reply below the default frame limit. */

@@ -2,6 +2,7 @@ package io.walrus.node.plane;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Reply;
+import io.walrus.report.ReportJson;
 import java.util.function.Function;
 
 /**
@@ -18,6 +19,11 @@ public record ReplyCodec<T>(Function<T, Reply> encoder, Function<Reply, T> decod
         return new ReplyCodec<>(
                 value -> new Reply.Json(encoder.apply(value).encode()),
                 reply -> decoder.apply(new JsonObject(((Reply.Json) reply).text())));
+    }
+
+    /** Returns the codec of a record, whose components are the keys of the reply. */
+    public static <R extends Record> ReplyCodec<R> of(Class<R> type) {
+        return json(ReportJson::write, json -> ReportJson.read(json, type));
     }
 
     public Reply encode(T value) {

@@ -14,7 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -24,6 +24,7 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
     /** The name is the one that the client asked for, which may stand for the whole topic. */
     TopicState build(String name, NodeReports.OpenCounts counts, NodeStatus status) {
         var live = new LiveReplicas(view, status);
+        String compaction = TopicSettings.awaitsOptIn(topic.settings()) ? "awaits_opt_in" : "on";
         return new TopicState(
                 name,
                 topic.id(),
@@ -31,11 +32,11 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
                 topic.lastSegment().leaderNode(),
                 topic.sealedEndOffset(),
                 topic.openSegment()
-                        .flatMap(open -> counts.of(topic, open).stream().boxed().findAny()),
+                        .map(open -> counts.of(topic, open))
+                        .orElse(OptionalLong.empty()),
                 sealedCounts(),
-                Optional.of(bySegment(one -> one.compacted().isPresent(), StateReport::compacted))
-                        .filter(all -> !all.isEmpty()),
-                topic.transactions().map(used -> true),
+                bySegment(one -> one.compacted().isPresent(), StateReport::compacted),
+                topic.transactions().isPresent(),
                 topic.segmentLeaders(),
                 bySegment(one -> true, one -> one.state().name().toLowerCase(Locale.ROOT)),
                 bySegment(
@@ -51,7 +52,7 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
                 view.retentionOf(topic).word(),
                 view.limitsApplyTo(topic) ? "cluster" : "topic",
                 topic.firstSegment().number(),
-                Optional.of(topic.removedHoles()).filter(holes -> holes > 0),
+                topic.removedHoles(),
                 removedCounts(),
                 topic.partitions(),
                 topic.partition(),
@@ -59,16 +60,10 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
                 new TopicState.Start(topic.beginning().segment(), topic.beginning().offset()),
                 topic.settings(),
                 TopicSettings.isCompressionEnabled(topic.settings()) ? "on" : "off",
-                Optional.of(topic.settings())
-                        .filter(TopicSettings::isCompacted)
-                        .map(
-                                settings ->
-                                        TopicSettings.awaitsOptIn(settings)
-                                                ? "awaits_opt_in"
-                                                : "on"),
+                TopicSettings.isCompacted(topic.settings()) ? compaction : "",
                 topic.partitions() > 1 && !TopicName.hasPartition(name)
-                        ? Optional.of(summaries(name))
-                        : Optional.empty());
+                        ? summaries(name)
+                        : List.of());
     }
 
     private List<TopicState.Summary> summaries(String name) {
