@@ -55,30 +55,18 @@ final class AppendFailures {
      * again.
      */
     static boolean isStorageFailure(WalrusClientException failure) {
-        return failure.errorCode()
-                .filter(
-                        code ->
-                                switch (code) {
-                                    case STORAGE_FULL, STORAGE_FAILED -> true;
-                                    default -> false;
-                                })
-                .isPresent();
+        return WalrusClientException.hasCode(failure, ErrorCode.STORAGE_FULL)
+                || WalrusClientException.hasCode(failure, ErrorCode.STORAGE_FAILED);
     }
 
     /** Whether the asked node does not know the segment yet. */
     static boolean isBehind(WalrusClientException failure) {
-        return failure.errorCode().filter(ErrorCode.NO_SEGMENT::equals).isPresent();
+        return WalrusClientException.hasCode(failure, ErrorCode.NO_SEGMENT);
     }
 
     /** Whether the server does not know the verb. */
     static boolean isVerbMissing(WalrusClientException failure) {
-        return failure.errorCode()
-                .filter(
-                        code ->
-                                switch (code) {
-                                    case UNSUPPORTED, NO_COMMAND -> true;
-                                    default -> false;
-                                })
-                .isPresent();
+        return WalrusClientException.hasCode(failure, ErrorCode.UNSUPPORTED)
+                || WalrusClientException.hasCode(failure, ErrorCode.NO_COMMAND);
     }
 }

@@ -40,32 +40,21 @@ public record StorageOptions(
         }
     }
 
-    /** With the default compression. */
-    public StorageOptions(
-            Path dir,
-            FsyncPolicy fsync,
-            long segmentEntriesMax,
-            long segmentBytesMax,
-            int workers,
-            Backend backend) {
-        this(
-                dir,
-                fsync,
-                segmentEntriesMax,
-                segmentBytesMax,
-                workers,
-                backend,
-                PackOptions.DEFAULTS);
-    }
-
-    /** With the backend that the log engine prefers. */
+    /** With the backend that the log engine prefers, and the default compression. */
     public StorageOptions(
             Path dir,
             FsyncPolicy fsync,
             long segmentEntriesMax,
             long segmentBytesMax,
             int workers) {
-        this(dir, fsync, segmentEntriesMax, segmentBytesMax, workers, Backend.AUTO);
+        this(
+                dir,
+                fsync,
+                segmentEntriesMax,
+                segmentBytesMax,
+                workers,
+                Backend.AUTO,
+                PackOptions.DEFAULTS);
     }
 
     /** Whether reading what is in memory calls neither the system nor another thread. */

@@ -58,11 +58,6 @@ public final class PublishedView {
         publish(ViewChange.whole(next));
     }
 
-    /** Nothing has changed but that topic, or nothing at all. */
-    public void publish(ClusterMetadata next, Optional<String> topic) {
-        publish(new ViewChange(next, Optional.of(topic.map(Set::of).orElse(Set.of()))));
-    }
-
     /**
      * Publishes the view together with its topics, so that no listener sees one without the other.
      */

@@ -246,14 +246,7 @@ public final class RaftNode {
      * after this call. The answer comes on a thread of the library.
      */
     public void confirmLeadership(Consumer<Boolean> answer) {
-        readIndex(
-                new ReadIndexClosure(NO_TIMEOUT) {
-                    @Override
-                    public void run(Status status, long index, byte[] context) {
-                        answer.accept(status.isOk() && node.isLeader());
-                    }
-                },
-                answer);
+        awaitNewest(isNewest -> answer.accept(isNewest && node.isLeader()));
     }
 
     /** A member that is about to stop takes no more questions, and throws. */

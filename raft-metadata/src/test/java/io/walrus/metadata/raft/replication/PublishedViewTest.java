@@ -26,7 +26,7 @@ final class PublishedViewTest {
     }
 
     private void about(String topic) {
-        published.publish(next(), Optional.of(topic));
+        published.publish(new ViewChange(next(), Optional.of(Set.of(topic))));
     }
 
     private void tell() {
@@ -52,7 +52,7 @@ final class PublishedViewTest {
         about("c");
         tell();
         assertThat(lastTopics()).contains(Set.of("c"));
-        published.publish(next(), Optional.empty());
+        published.publish(new ViewChange(next(), Optional.of(Set.of())));
         tell();
         assertThat(lastTopics()).contains(Set.of());
     }
