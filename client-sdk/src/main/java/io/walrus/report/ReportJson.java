@@ -48,6 +48,14 @@ public final class ReportJson {
     @Target(ElementType.RECORD_COMPONENT)
     public @interface OmitEmpty {}
 
+    /** Gives a component a key that does not follow from its name. */
+    @Retention(RetentionPolicy.RUNTIME)
+    @Target(ElementType.RECORD_COMPONENT)
+    public @interface Key {
+        /** The key, which is used as it is. */
+        String value();
+    }
+
     private record Field(String name, String key, Method accessor, Type type, boolean omitsEmpty) {}
 
     private record Shape(Constructor<?> constructor, List<Field> fields) {}
@@ -221,6 +229,10 @@ public final class ReportJson {
                     CamelCase.class.isAssignableFrom(type)
                             ? name
                             : name.replaceAll("[A-Z]", "_$0").toLowerCase(Locale.ROOT);
+            if (component.isAnnotationPresent(Key.class)) {
+                key = component.getAnnotation(Key.class).value();
+                name = key;
+            }
             Method accessor = component.getAccessor();
             accessor.setAccessible(true);
             boolean omitsEmpty =

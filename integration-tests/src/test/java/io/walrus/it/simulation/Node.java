@@ -21,6 +21,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.report.ReportJson;
 import io.walrus.wal.SimulatedWal;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
@@ -220,7 +221,7 @@ final class Node {
 
     void serve(Command command, boolean isPeer, Consumer<Reply> answer) {
         if (command instanceof Command.Metrics) {
-            answer.accept(new Reply.Json(new JsonObject(plane().survey().report()).encode()));
+            answer.accept(new Reply.Json(ReportJson.write(plane().survey().report()).encode()));
             return;
         }
         if (command instanceof Command.Health) {

@@ -1,6 +1,5 @@
 package io.walrus.node.assembly;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
@@ -34,11 +33,10 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.PackReport;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
-import io.walrus.node.task.RebalanceReport;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.report.MetricsReport;
-import io.walrus.report.ReportJson;
+import io.walrus.report.RebalanceReport;
 import io.walrus.text.HostPort;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -220,11 +218,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     @Override
     public MetricsReport.Host conditions() {
         return wiring.dataPlane()
-                .map(
-                        plane ->
-                                ReportJson.read(
-                                        new JsonObject(plane.survey().report()),
-                                        MetricsReport.Host.class))
+                .map(plane -> plane.survey().report())
                 .orElse(MetricsReport.Host.UNKNOWN);
     }
 

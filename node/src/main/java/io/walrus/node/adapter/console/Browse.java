@@ -1,8 +1,6 @@
 package io.walrus.node.adapter.console;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.plane.RecordPage;
@@ -14,9 +12,14 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.report.ReportJson;
+import io.walrus.report.ReportJson.Inline;
+import io.walrus.report.ReportJson.OmitEmpty;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /** Shows entries by their place, moving no cursor. Bytes go out as base64 and are never decoded. */
 final class Browse {
@@ -32,6 +35,27 @@ final class Browse {
 
     /** The most that is shown of one record. */
     static final int SHOWN_BYTES_MAX = ENTRY_BYTES_MAX + (1 + 2 * HEADERS_MAX) * FIELD_BYTES_MAX;
+
+    private record Entries(String topic, int segment, List<Entry> entries, CursorPosition next) {}
+
+    record Entry(
+            long offset,
+            int length,
+            Buffer base64,
+            boolean isCut,
+            long appendedMillis,
+            Optional<Long> topicOffset,
+            @OmitEmpty boolean isNullValue,
+            Optional<Long> timestampMillis,
+            Optional<Long> notBeforeMillis,
+            Optional<Bytes> key,
+            @OmitEmpty List<Header> headers,
+            @OmitEmpty int headerCount)
+            implements Inline {}
+
+    record Header(Bytes name, @Nullable Bytes value) {}
+
+    record Bytes(int length, Buffer base64, boolean isCut) {}
 
     private final ClusterQuery.Source source;
 
@@ -63,7 +87,7 @@ final class Browse {
                 read -> {
                     // The token may have lost its right during the read.
                     if (!refuses(topic, viewer, answer)) {
-                        answer.json(200, page(topic, read).encode());
+                        answer.json(200, ReportJson.writeCamelCase(page(topic, read)).encode());
                     }
                 },
                 failure -> refuse(Refusals.from(failure), answer));
@@ -86,73 +110,47 @@ final class Browse {
         return code.mayRetry() ? 503 : 404;
     }
 
-    private static JsonObject page(String topic, RecordPage read) {
+    private static Entries page(String topic, RecordPage read) {
         List<RecordPage.Entry> all = read.entries();
         int shown = Math.min(ENTRIES_MAX, all.size());
 
-        var entries = new JsonArray();
+        var entries = new ArrayList<Entry>();
         for (int i = 0; i < shown; i++) {
             entries.add(entry(all.get(i).offset(), StoredRecord.decode(all.get(i).record())));
         }
-        return new JsonObject()
-                .put("topic", topic)
-                .put("segment", read.next().segment())
-                .put("entries", entries)
-                .put(
-                        "next",
-                        new JsonObject()
-                                .put("segment", read.next().segment())
-                                .put(
-                                        "offset",
-                                        shown < all.size()
-                                                ? all.get(shown).offset()
-                                                : read.next().offset()));
+        int segment = read.next().segment();
+        long next = shown < all.size() ? all.get(shown).offset() : read.next().offset();
+        return new Entries(topic, segment, entries, new CursorPosition(segment, next));
     }
 
     /** Leaves out what the record does not have. */
-    static JsonObject entry(long offset, StoredRecord stored) {
+    static Entry entry(long offset, StoredRecord stored) {
         TopicRecord record = stored.record();
-        JsonObject entry =
-                new JsonObject()
-                        .put("offset", offset)
-                        .mergeIn(bytes(record.payload(), ENTRY_BYTES_MAX))
-                        .put("appendedMillis", stored.appendedMillis());
-        if (stored.topicOffset() != StoredRecord.NO_OFFSET) {
-            entry.put("topicOffset", stored.topicOffset());
-        }
-        if (record.value() == null) {
-            entry.put("nullValue", true);
-        }
-        if (record.timestampMillis() != TopicRecord.NO_TIME) {
-            entry.put("timestampMillis", record.timestampMillis());
-        }
-        if (record.notBeforeMillis() != TopicRecord.NO_TIME) {
-            entry.put("notBeforeMillis", record.notBeforeMillis());
-        }
-        Buffer key = record.key();
-        if (key != null) {
-            entry.put("key", bytes(key, FIELD_BYTES_MAX));
-        }
-        if (!record.headers().isEmpty()) {
-            var headers = new JsonArray();
-            record.headers().stream().limit(HEADERS_MAX).map(Browse::header).forEach(headers::add);
-            entry.put("headers", headers).put("headerCount", record.headers().size());
-        }
-        return entry;
+        Bytes value = bytes(record.payload(), ENTRY_BYTES_MAX);
+        return new Entry(
+                offset,
+                value.length(),
+                value.base64(),
+                value.isCut(),
+                stored.appendedMillis(),
+                Optional.of(stored.topicOffset()).filter(known -> known != StoredRecord.NO_OFFSET),
+                record.value() == null,
+                Optional.of(record.timestampMillis()).filter(time -> time != TopicRecord.NO_TIME),
+                Optional.of(record.notBeforeMillis()).filter(time -> time != TopicRecord.NO_TIME),
+                Optional.ofNullable(record.key()).map(key -> bytes(key, FIELD_BYTES_MAX)),
+                record.headers().stream().limit(HEADERS_MAX).map(Browse::header).toList(),
+                record.headers().size());
     }
 
-    private static JsonObject header(TopicRecord.Header header) {
+    private static Header header(TopicRecord.Header header) {
         Buffer value = header.value();
-        return new JsonObject()
-                .put("name", bytes(Buffer.buffer(header.name()), FIELD_BYTES_MAX))
-                .put("value", value == null ? null : bytes(value, FIELD_BYTES_MAX));
+        return new Header(
+                bytes(Buffer.buffer(header.name()), FIELD_BYTES_MAX),
+                value == null ? null : bytes(value, FIELD_BYTES_MAX));
     }
 
-    private static JsonObject bytes(Buffer bytes, int shownMax) {
+    private static Bytes bytes(Buffer bytes, int shownMax) {
         int shown = Math.min(bytes.length(), shownMax);
-        return new JsonObject()
-                .put("length", bytes.length())
-                .put("base64", bytes.getBytes(0, shown))
-                .put("cut", shown < bytes.length());
+        return new Bytes(bytes.length(), bytes.getBuffer(0, shown), shown < bytes.length());
     }
 }

@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.console;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -8,6 +7,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.page.ClusterQuery;
+import io.walrus.node.observe.page.GroupPages;
 import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.page.Listing;
 import io.walrus.node.observe.page.TopicPages;
@@ -18,6 +18,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Failures;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.report.ReportJson;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +56,17 @@ final class ClusterApi {
         }
     }
 
+    /** A scan, and the offsets {@code [start, end)} that its partition offers to readers. */
+    private record Entries(
+            EntryScan.Result scan,
+            long topicId,
+            long start,
+            long end,
+            boolean hasMarkers,
+            @Nullable Long heldBackBy,
+            long holes,
+            boolean isComplete) {}
+
     private final Context context;
     private final HttpReports reports;
     private final ClusterQuery.Factory queries;
@@ -81,7 +93,7 @@ final class ClusterApi {
         CompletionStage<String> text =
                 CompletableFuture.completedStage(path)
                         .thenComposeAsync(request::page, worker)
-                        .thenApplyAsync(page -> query.withProblems(page).toString(), worker);
+                        .thenApplyAsync(page -> text(page, query.problems()), worker);
         Future.fromCompletionStage(text, context)
                 .onComplete(
                         done -> {
@@ -89,6 +101,12 @@ final class ClusterApi {
                             query.end();
                         })
                 .onComplete(json -> answer.json(200, json), failure -> refuse(failure, answer));
+    }
+
+    private static String text(Record page, ClusterQuery.Problems problems) {
+        return ReportJson.writeCamelCase(page)
+                .mergeIn(ReportJson.writeCamelCase(problems))
+                .encode();
     }
 
     private static void refuse(Throwable failure, HttpAnswer answer) {
@@ -112,7 +130,7 @@ final class ClusterApi {
             this.viewer = viewer;
         }
 
-        CompletionStage<ObjectNode> page(String path) {
+        CompletionStage<? extends Record> page(String path) {
             return switch (path) {
                 case "overview" -> CompletableFuture.completedStage(overview());
                 case "nodes" -> reports.nodes(query);
@@ -137,14 +155,14 @@ final class ClusterApi {
             };
         }
 
-        private ObjectNode overview() {
+        private Record overview() {
             long after = number("after", 0).orElse(0L);
             return viewer.seesAll()
                     ? reports.overview(after)
                     : reports.overview(after, viewer::sees);
         }
 
-        private CompletionStage<ObjectNode> group() {
+        private CompletionStage<GroupPages.Details> group() {
             TopicMetadata topic = topic();
             return reports.groupPages(query)
                     .group(topic, required("group"), listing())
@@ -156,16 +174,18 @@ final class ClusterApi {
                                                     .formatted(topic.name(), topic.name())));
         }
 
-        private CompletionStage<ObjectNode> transaction() {
+        private CompletionStage<? extends Record> transaction() {
+            record Shown(Object total, Object transactions) {}
             try {
                 return new TransactionPages(query)
-                        .show(new TransactionCommand.Show(true, required("number")));
+                        .show(new TransactionCommand.Show(true, required("number")))
+                        .thenApply(list -> new Shown(list.get("total"), list.get("transactions")));
             } catch (IllegalArgumentException malformed) {
                 throw new RequestRefused(400, String.valueOf(malformed.getMessage()));
             }
         }
 
-        private CompletionStage<ObjectNode> searchAll() {
+        private CompletionStage<TopicSearch.Result> searchAll() {
             TopicMetadata topic = topic();
             requireRead(topic);
             List<TopicMetadata> partitions = reports.partitionsOf(topic.name());
@@ -186,7 +206,7 @@ final class ClusterApi {
         }
 
         /** The token may have lost its right during the read. */
-        private ObjectNode ifStillReadable(ObjectNode entries) {
+        private Record ifStillReadable(Record entries) {
             requireRead(topic());
             return entries;
         }
@@ -198,7 +218,7 @@ final class ClusterApi {
             }
         }
 
-        private CompletionStage<ObjectNode> entries() {
+        private CompletionStage<Entries> entries() {
             TopicMetadata partition = partition();
             requireRead(partition);
             var search = new TextSearch(search());
@@ -227,7 +247,7 @@ final class ClusterApi {
         }
 
         /** Without the leader, the sealed entries can still be read from their other replicas. */
-        private CompletionStage<ObjectNode> scan(
+        private CompletionStage<Entries> scan(
                 TopicMetadata partition,
                 TextSearch search,
                 Optional<Long> from,
@@ -250,13 +270,15 @@ final class ClusterApi {
                     .run()
                     .thenApply(
                             page ->
-                                    page.put("topicId", partition.id())
-                                            .put("start", start)
-                                            .put("end", end)
-                                            .put("hasMarkers", hasMarkers)
-                                            .put("heldBackBy", blocker)
-                                            .put("holes", ClientTopics.holesIn(partition))
-                                            .put("complete", knownEnd.isPresent()));
+                                    new Entries(
+                                            page,
+                                            partition.id(),
+                                            start,
+                                            end,
+                                            hasMarkers,
+                                            blocker,
+                                            ClientTopics.holesIn(partition),
+                                            knownEnd.isPresent()));
         }
 
         /** Returns the topic offset at which a forward scan starts, or empty for a backward one. */

@@ -1,11 +1,6 @@
 package io.walrus.node.adapter.console;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.util.RawValue;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
@@ -18,6 +13,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.StoredRecord;
+import io.walrus.report.ReportJson.Inline;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -44,6 +40,8 @@ final class EntryScan {
     private static final int READ_BYTES_MIN = 32 << 10;
     private static final int READ_BYTES_MAX = 512 << 10;
 
+    record Result(long from, long to, long scanned, List<Browse.Entry> entries) implements Inline {}
+
     private final ClusterQuery query;
     private final TopicMetadata partition;
     private final TextSearch search;
@@ -52,7 +50,7 @@ final class EntryScan {
     private final boolean isBackward;
     private final int shares;
     private final int readBytesMax;
-    private final Deque<JsonObject> newestFirst = new ArrayDeque<>();
+    private final Deque<Browse.Entry> newestFirst = new ArrayDeque<>();
 
     /** The boundary between the examined offsets and the rest. */
     private long position;
@@ -89,12 +87,12 @@ final class EntryScan {
     }
 
     /** Completes with the entries, newest first, and the examined range {@code [from, to)}. */
-    CompletionStage<ObjectNode> run() {
+    CompletionStage<Result> run() {
         return collect().thenApply(matches -> page());
     }
 
     /** Completes with the entries, newest first. */
-    CompletionStage<Deque<JsonObject>> collect() {
+    CompletionStage<Deque<Browse.Entry>> collect() {
         boolean isExhausted =
                 scannedEntries >= SCANNED_ENTRIES_MAX / shares
                         || (scannedBytes >= SCANNED_BYTES_MAX / shares && position != origin);
@@ -253,7 +251,7 @@ final class EntryScan {
         scannedEntries++;
         StoredRecord stored = StoredRecord.decode(entry);
         if (search.matches(stored.record())) {
-            JsonObject shown = Browse.entry(offsetInSegment, stored);
+            Browse.Entry shown = Browse.entry(offsetInSegment, stored);
             shownBytes += Math.min(entry.length(), Browse.SHOWN_BYTES_MAX);
             if (isBackward) {
                 newestFirst.addLast(shown);
@@ -299,13 +297,11 @@ final class EntryScan {
                                 cause));
     }
 
-    private ObjectNode page() {
-        return JsonNodeFactory.instance
-                .objectNode()
-                .put("from", Math.min(origin, position))
-                .put("to", Math.max(origin, position))
-                .put("scanned", scannedEntries)
-                .putRawValue(
-                        "entries", new RawValue(new JsonArray(List.copyOf(newestFirst)).encode()));
+    private Result page() {
+        return new Result(
+                Math.min(origin, position),
+                Math.max(origin, position),
+                scannedEntries,
+                List.copyOf(newestFirst));
     }
 }

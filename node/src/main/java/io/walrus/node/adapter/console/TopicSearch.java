@@ -1,10 +1,5 @@
 package io.walrus.node.adapter.console;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.util.RawValue;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.TopicPages;
@@ -43,12 +38,23 @@ final class TopicSearch {
     private static final long AT_END = Long.MAX_VALUE;
 
     /** The matches of one partition in one round, and the offset at which its scan has stopped. */
-    private record Found(TopicMetadata partition, Deque<JsonObject> newestFirst, EntryScan scan) {}
+    private record Found(
+            TopicMetadata partition, Deque<Browse.Entry> newestFirst, EntryScan scan) {}
+
+    record Match(Browse.Entry entry, int partition) {}
+
+    record Result(
+            long topicId,
+            int partitions,
+            long scanned,
+            int partitionsLeft,
+            Optional<String> next,
+            List<Match> entries) {}
 
     private final ClusterQuery query;
     private final List<TopicMetadata> partitions;
     private final TextSearch search;
-    private final List<JsonObject> entries = new ArrayList<>();
+    private final List<Match> entries = new ArrayList<>();
 
     /** The offset before which each open partition continues. */
     private final SortedMap<Integer, Long> open = new TreeMap<>();
@@ -87,11 +93,11 @@ final class TopicSearch {
         }
     }
 
-    CompletionStage<ObjectNode> run() {
+    CompletionStage<Result> run() {
         return round(1);
     }
 
-    private CompletionStage<ObjectNode> round(int number) {
+    private CompletionStage<Result> round(int number) {
         while (open.size() < OPEN_MAX && firstUnopened < partitions.size()) {
             open.put(firstUnopened++, AT_END);
         }
@@ -142,22 +148,22 @@ final class TopicSearch {
     /** Takes the newest matches. A partition with matches left over continues at the first one. */
     private void merge(List<Found> found) {
         Comparator<Found> byTime =
-                Comparator.comparing(one -> one.newestFirst().getFirst().getLong("appendedMillis"));
+                Comparator.comparing(one -> one.newestFirst().getFirst().appendedMillis());
         while (entries.size() < EntryScan.ENTRIES_MAX) {
             Optional<Found> newest =
                     found.stream().filter(one -> !one.newestFirst().isEmpty()).max(byTime);
             if (newest.isEmpty()) {
                 break;
             }
-            JsonObject entry = newest.get().newestFirst().removeFirst();
-            entries.add(entry.put("partition", newest.get().partition().partition()));
+            Browse.Entry entry = newest.get().newestFirst().removeFirst();
+            entries.add(new Match(entry, newest.get().partition().partition()));
         }
         for (Found one : found) {
             int index = one.partition().partition();
             long before =
                     one.newestFirst().isEmpty()
                             ? one.scan().position()
-                            : one.newestFirst().getFirst().getLong("topicOffset") + 1;
+                            : one.newestFirst().getFirst().topicOffset().orElseThrow() + 1;
             scanned += one.scan().scannedEntries() - (before - one.scan().position());
             if (before > one.partition().startOffset()) {
                 open.put(index, before);
@@ -167,18 +173,18 @@ final class TopicSearch {
         }
     }
 
-    private ObjectNode page() {
-        ObjectNode page = JsonNodeFactory.instance.objectNode();
-        page.put("topicId", partitions.get(0).id()).put("partitions", partitions.size());
-        page.put("scanned", Math.max(0, scanned));
-        page.put("partitionsLeft", open.size() + partitions.size() - firstUnopened);
-        if (!open.isEmpty() || firstUnopened < partitions.size()) {
-            page.put(
-                    "next",
-                    open.entrySet().stream()
-                            .map(at -> "_" + at.getKey() + "-" + at.getValue())
-                            .collect(Collectors.joining("", String.valueOf(firstUnopened), "")));
-        }
-        return page.putRawValue("entries", new RawValue(new JsonArray(entries).encode()));
+    private Result page() {
+        int left = open.size() + partitions.size() - firstUnopened;
+        String next =
+                open.entrySet().stream()
+                        .map(at -> "_" + at.getKey() + "-" + at.getValue())
+                        .collect(Collectors.joining("", String.valueOf(firstUnopened), ""));
+        return new Result(
+                partitions.get(0).id(),
+                partitions.size(),
+                Math.max(0, scanned),
+                left,
+                left > 0 ? Optional.of(next) : Optional.empty(),
+                entries);
     }
 }

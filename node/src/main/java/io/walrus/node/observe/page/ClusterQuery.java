@@ -270,6 +270,13 @@ public final class ClusterQuery {
         return problemCount > 0;
     }
 
+    /** The first reasons for which a page is incomplete, and the number of all of them. */
+    public record Problems(List<String> problems, int problemCount) {}
+
+    public synchronized Problems problems() {
+        return new Problems(List.copyOf(problems), problemCount);
+    }
+
     /** Adds the first problems, and the number of all of them, to a page. */
     public synchronized ObjectNode withProblems(ObjectNode page) {
         problems.forEach(page.putArray("problems")::add);

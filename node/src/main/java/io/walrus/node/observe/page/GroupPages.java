@@ -1,15 +1,17 @@
 package io.walrus.node.observe.page;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
+import io.walrus.node.observe.page.Listing.Page;
+import io.walrus.node.observe.page.TopicPages.PartitionName;
 import io.walrus.node.operation.group.GroupReport;
 import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.group.InheritedGroups;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.report.ReportJson.Inline;
+import io.walrus.report.ReportJson.OmitEmpty;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +29,41 @@ public final class GroupPages {
 
     private record Group(String topic, String name) {}
 
+    /** The page of one group. */
+    public record Details(Page<PartitionRow> partitions, Summary summary) {}
+
+    record Summary(
+            String topic,
+            String group,
+            int partitions,
+            Optional<Backlog> backlog,
+            boolean isComplete) {}
+
+    record PartitionRow(
+            PartitionName name,
+            Optional<Integer> coordinator,
+            Optional<Integer> segment,
+            Optional<Long> offset,
+            Optional<Backlog> backlog,
+            boolean isComplete) {}
+
+    record Backlog(
+            @OmitEmpty @Nullable Long lastTakeMillis,
+            @OmitEmpty @Nullable Long lastAckMillis,
+            Optional<String> deadLetterTopic,
+            long waiting,
+            long blocked,
+            long delayed,
+            long taken,
+            long overdue,
+            long redelivered,
+            long deadLetters,
+            long missed,
+            long oldestMillis,
+            int maxDeliveries,
+            boolean byKey)
+            implements Inline {}
+
     private final ClusterMetadata view;
     private final ClusterQuery query;
 
@@ -36,7 +73,7 @@ public final class GroupPages {
     }
 
     /** Lists the groups of one topic, or of all, with their counts summed over the partitions. */
-    public CompletionStage<ObjectNode> groups(@Nullable TopicMetadata only, Listing listing) {
+    public CompletionStage<Page<Summary>> groups(@Nullable TopicMetadata only, Listing listing) {
         List<Group> all =
                 groupsIn(
                         only == null
@@ -65,7 +102,7 @@ public final class GroupPages {
     }
 
     /** Describes a group and lists its partitions; empty if the topic has no such group. */
-    public Optional<CompletionStage<ObjectNode>> group(
+    public Optional<CompletionStage<Details>> group(
             TopicMetadata topic, String name, Listing listing) {
         var group = new Group(topic.name(), name);
         List<TopicMetadata> partitions = partitionsOf(group);
@@ -79,8 +116,7 @@ public final class GroupPages {
                                 ClientTopics::nameOf,
                                 (partition, max) -> partition(partition, name))
                         .thenCombine(
-                                summary(group, Listing.PARTITIONS_PER_PAGE_MAX),
-                                (list, summary) -> list.set("summary", summary)));
+                                summary(group, Listing.PARTITIONS_PER_PAGE_MAX), Details::new));
     }
 
     private List<TopicMetadata> partitionsOf(Group group) {
@@ -97,35 +133,32 @@ public final class GroupPages {
         return view.topic(new GroupTopic(partition.id(), group).name());
     }
 
-    private CompletionStage<ObjectNode> summary(Group group, int max) {
+    private CompletionStage<Summary> summary(Group group, int max) {
         List<TopicMetadata> partitions = partitionsOf(group);
-        ObjectNode row = JsonNodeFactory.instance.objectNode();
-        row.put("topic", group.topic()).put("group", group.name());
-        row.put("partitions", partitions.size());
         return query.each(
                         Listing.first(max, partitions, "group " + group.name(), query),
                         partition -> state(partition, group.name()))
-                .thenApply(replies -> replies.stream().flatMap(Optional::stream).toList())
-                .thenApply(
-                        states ->
-                                sum(row, states)
-                                        .put("complete", states.size() == partitions.size()));
+                .thenApply(replies -> summary(group, partitions.size(), replies));
     }
 
-    private CompletionStage<ObjectNode> partition(TopicMetadata partition, String group) {
-        ObjectNode row = TopicPages.rowOf(partition);
-        stateTopic(partition, group)
-                .ifPresent(own -> row.put("coordinator", own.lastSegment().leaderNode()));
-        return state(partition, group)
-                .thenApply(
-                        state -> {
-                            state.ifPresent(
-                                    known ->
-                                            row.put("segment", known.segment())
-                                                    .put("offset", known.offset()));
-                            return sum(row, state.stream().toList())
-                                    .put("complete", state.isPresent());
-                        });
+    private Summary summary(Group group, int partitions, List<Optional<GroupReport>> replies) {
+        List<GroupReport> states = replies.stream().flatMap(Optional::stream).toList();
+        return new Summary(
+                group.topic(), group.name(), partitions, sum(states), states.size() == partitions);
+    }
+
+    private CompletionStage<PartitionRow> partition(TopicMetadata partition, String group) {
+        return state(partition, group).thenApply(state -> row(partition, group, state));
+    }
+
+    private PartitionRow row(TopicMetadata partition, String group, Optional<GroupReport> state) {
+        return new PartitionRow(
+                PartitionName.of(partition),
+                stateTopic(partition, group).map(own -> own.lastSegment().leaderNode()),
+                state.map(GroupReport::segment),
+                state.map(GroupReport::offset),
+                sum(state.stream().toList()),
+                state.isPresent());
     }
 
     private CompletionStage<Optional<GroupReport>> state(TopicMetadata partition, String group) {
@@ -138,31 +171,27 @@ public final class GroupPages {
                                 .thenApply(GroupStatus::report));
     }
 
-    /** Adds nothing if no coordinator has answered, so that an unknown count is not shown as 0. */
-    private ObjectNode sum(ObjectNode row, List<GroupReport> states) {
+    /** Empty if no coordinator has answered, so that an unknown count is not shown as 0. */
+    private Optional<Backlog> sum(List<GroupReport> states) {
         if (states.isEmpty()) {
-            return row;
+            return Optional.empty();
         }
         GroupReport total = GroupReport.total(states.get(0).topic(), states);
-        if (total.lastTakeMillis() != null) {
-            row.put("lastTakeMillis", total.lastTakeMillis());
-        }
-        if (total.lastAckMillis() != null) {
-            row.put("lastAckMillis", total.lastAckMillis());
-        }
-        if (query.isVisible(total.deadLetterTopic())) {
-            row.put("deadLetterTopic", total.deadLetterTopic());
-        }
-        return row.put("waiting", total.waiting())
-                .put("blocked", total.blocked())
-                .put("delayed", total.delayed())
-                .put("taken", total.taken())
-                .put("overdue", total.overdue())
-                .put("redelivered", total.redelivered())
-                .put("deadLetters", total.deadLetters())
-                .put("missed", total.missed())
-                .put("oldestMillis", total.oldestMillis())
-                .put("maxDeliveries", total.maxDeliveries())
-                .put("byKey", total.byKey());
+        return Optional.of(
+                new Backlog(
+                        total.lastTakeMillis(),
+                        total.lastAckMillis(),
+                        Optional.of(total.deadLetterTopic()).filter(query::isVisible),
+                        total.waiting(),
+                        total.blocked(),
+                        total.delayed(),
+                        total.taken(),
+                        total.overdue(),
+                        total.redelivered(),
+                        total.deadLetters(),
+                        total.missed(),
+                        total.oldestMillis(),
+                        total.maxDeliveries(),
+                        total.byKey()));
     }
 }

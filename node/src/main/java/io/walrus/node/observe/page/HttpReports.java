@@ -1,14 +1,10 @@
 package io.walrus.node.observe.page;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.vertx.core.json.JsonArray;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.event.EventLog;
+import io.walrus.node.observe.event.NodeEvent;
 import io.walrus.node.observe.metrics.MetricHistory;
 import io.walrus.node.observe.metrics.NodeMetrics;
 import io.walrus.node.observe.report.ClusterReport;
@@ -22,7 +18,10 @@ import io.walrus.node.observe.status.ReplicaSentence;
 import io.walrus.node.observe.status.TopicCensus;
 import io.walrus.node.operation.group.GroupReport;
 import io.walrus.protocol.KafkaLag;
+import io.walrus.report.ReportJson;
+import io.walrus.report.ReportJson.Inline;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,6 +29,7 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the HTTP port serves about a node: JSON for programs and the console, and the metrics page.
@@ -41,11 +41,32 @@ import java.util.stream.Stream;
  */
 public final class HttpReports {
 
-    private static final ObjectMapper JSON = new ObjectMapper();
-    private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
-
     /** A live report shows this many topics; the list of topics has all. */
     private static final int LIVE_TOPICS_MAX = 200;
+
+    public record Overview(
+            NodeReport node,
+            ClusterReport cluster,
+            Replicas replicas,
+            long topicCount,
+            long partitionCount,
+            List<NodeEvent> events,
+            MetricHistory.@Nullable Sample beat)
+            implements Inline {}
+
+    record Replicas(boolean isComplete, String sentence) {}
+
+    public record LimitedOverview(
+            Identity node, ClusterReport.Members cluster, List<NodeEvent> events) {}
+
+    record Identity(int id, String version, long startedMillis) {}
+
+    record Live(
+            Overview overview,
+            List<Record> topics,
+            List<ReaderLags.Cursor> cursors,
+            List<GroupReport> groups,
+            List<Map<String, Object>> kafkaGroups) {}
 
     private final NodeStatus status;
     private final NodeMetrics metrics;
@@ -144,29 +165,12 @@ public final class HttpReports {
 
     /** The health as JSON. */
     public String healthReport(NodeHealth health) {
-        return text(healthNode(health));
-    }
-
-    private ObjectNode healthNode(NodeHealth health) {
-        ObjectNode report = NODES.objectNode();
-        report.put("ready", health.ready());
-        report.put("sentence", health.sentence());
-        ArrayNode problems = report.putArray("problems");
-        health.problems().forEach(problems::add);
-        report.put("segmentsWithTooFewReplicas", status.replicaCounts().segments());
-        return report;
-    }
-
-    private ObjectNode replicasNode() {
-        ObjectNode report = NODES.objectNode();
-        report.put("complete", status.replicaCounts().segments() == 0);
-        report.put("sentence", ReplicaSentence.of(status));
-        return report;
+        return text(NodeReport.Health.of(health, status));
     }
 
     /** This node: who it is, its disk, its log, its lease. */
     public String node() {
-        return text(NodeReport.of(status, healthNode(health())));
+        return text(NodeReport.of(status));
     }
 
     /** The members and how the metadata group stands. */
@@ -176,9 +180,7 @@ public final class HttpReports {
 
     /** All topics, in short. */
     public String topics() {
-        ArrayNode all = NODES.arrayNode();
-        topicsOfClients().forEach(topic -> all.add(topics.brief(topic)));
-        return text(all);
+        return text(topicsOfClients().map(topics::brief).toList());
     }
 
     private Stream<TopicMetadata> topicsOfClients() {
@@ -205,29 +207,27 @@ public final class HttpReports {
 
     /** The shared cursors of the topics that this node leads. */
     public CompletionStage<String> cursors() {
-        return lags.cursors().thenApply(lags -> text(JSON.valueToTree(lags)));
+        return lags.cursors().thenApply(HttpReports::text);
     }
 
     /** The groups whose coordinator this node is. */
     public CompletionStage<String> groups() {
-        return status.groups().thenApply(groups -> text(JSON.valueToTree(groups)));
+        return status.groups().thenApply(HttpReports::text);
     }
 
     /** The Kafka consumer groups whose coordinator this node is, with their offsets and lag. */
     public CompletionStage<String> kafkaGroups() {
-        return lags.kafkaGroups().thenApply(groups -> text(kafkaGroupsNode(groups)));
+        return lags.kafkaGroups().thenApply(groups -> new JsonArray(maps(groups)).encode());
     }
 
-    private static ArrayNode kafkaGroupsNode(List<KafkaLag> groups) {
-        ArrayNode all = NODES.arrayNode();
-        groups.forEach(group -> all.addPOJO(group.toMap()));
-        return all;
+    private static List<Map<String, Object>> maps(List<KafkaLag> groups) {
+        return groups.stream().map(KafkaLag::toMap).toList();
     }
 
     /** What happened after an event's number, oldest first. */
     public String events(long after) {
         recordEvents();
-        return text(JSON.valueToTree(events.after(after)));
+        return text(events.after(after));
     }
 
     /** The number of the newest event. */
@@ -238,7 +238,7 @@ public final class HttpReports {
 
     /** The metrics of the last minutes, one sample a second. */
     public String history() {
-        return text(JSON.valueToTree(history.samples()));
+        return text(history.samples());
     }
 
     /** Everything that this node leads or coordinates, with the events after a number. */
@@ -246,57 +246,42 @@ public final class HttpReports {
         return readers().thenApply(all -> text(liveReport(all, eventsAfter)));
     }
 
-    private ObjectNode liveReport(Readers readers, long eventsAfter) {
-        ObjectNode report = overview(eventsAfter);
-        ArrayNode shown = report.putArray("topics");
-        topicsOfClients().limit(LIVE_TOPICS_MAX).forEach(topic -> shown.add(topics.recent(topic)));
-
-        report.set("cursors", JSON.valueToTree(readers.cursors()));
-        report.set("groups", JSON.valueToTree(readers.groups()));
-        report.set("kafkaGroups", kafkaGroupsNode(readers.kafkaGroups()));
-        return report;
+    private Live liveReport(Readers readers, long eventsAfter) {
+        return new Live(
+                overview(eventsAfter),
+                topicsOfClients().limit(LIVE_TOPICS_MAX).map(topics::recent).toList(),
+                readers.cursors(),
+                readers.groups(),
+                maps(readers.kafkaGroups()));
     }
 
     /** Returns this node and the cluster's members, without looking at any topic. */
-    public ObjectNode overview(long eventsAfter) {
+    public Overview overview(long eventsAfter) {
         recordEvents();
-        ObjectNode report = NODES.objectNode();
         List<MetricHistory.Sample> samples = history.samples();
-        report.set("node", NodeReport.of(status, healthNode(health())));
-        report.set("cluster", ClusterReport.of(status));
-        report.set("replicas", replicasNode());
         TopicCensus.Counts counts = status.topicCounts();
-        report.put("topicCount", counts.topics());
-        report.put("partitionCount", counts.partitions());
-        report.set("events", JSON.valueToTree(events.after(eventsAfter)));
-        report.set(
-                "beat",
-                samples.isEmpty() ? null : JSON.valueToTree(samples.get(samples.size() - 1)));
-        return report;
+        return new Overview(
+                NodeReport.of(status),
+                ClusterReport.of(status),
+                new Replicas(status.replicaCounts().segments() == 0, ReplicaSentence.of(status)),
+                counts.topics(),
+                counts.partitions(),
+                events.after(eventsAfter),
+                samples.isEmpty() ? null : samples.get(samples.size() - 1));
     }
 
     /**
      * Returns only what the pages about some topics need: the members, and those topics' events.
      */
-    public ObjectNode overview(long eventsAfter, Predicate<String> visible) {
+    public LimitedOverview overview(long eventsAfter, Predicate<String> visible) {
         recordEvents();
-        ObjectNode report = NODES.objectNode();
         NodeFacts facts = status.facts();
-        report.putObject("node")
-                .put("id", facts.nodeId())
-                .put("version", facts.version())
-                .put("startedMillis", facts.startedMillis());
-        report.set("cluster", ClusterReport.members(status));
-        report.set(
-                "events",
-                JSON.valueToTree(
-                        events.after(eventsAfter).stream()
-                                .filter(
-                                        event ->
-                                                !event.topic().isEmpty()
-                                                        && visible.test(event.topic()))
-                                .toList()));
-        return report;
+        return new LimitedOverview(
+                new Identity(facts.nodeId(), facts.version(), facts.startedMillis()),
+                ClusterReport.members(status),
+                events.after(eventsAfter).stream()
+                        .filter(event -> !event.topic().isEmpty() && visible.test(event.topic()))
+                        .toList());
     }
 
     /** Returns the source of the queries that fetch pages from the whole cluster. */
@@ -310,7 +295,7 @@ public final class HttpReports {
     }
 
     /** Returns each member's disk usage and progress in rebalancing. */
-    public CompletionStage<ObjectNode> nodes(ClusterQuery query) {
+    public CompletionStage<? extends Record> nodes(ClusterQuery query) {
         return NodePages.nodes(status, query);
     }
 
@@ -329,11 +314,11 @@ public final class HttpReports {
         return new KafkaGroupPages(status.view(), query);
     }
 
-    private static String text(JsonNode json) {
-        try {
-            return JSON.writeValueAsString(json);
-        } catch (JsonProcessingException impossible) {
-            throw new IllegalStateException("cannot serialize the report as JSON", impossible);
-        }
+    private static String text(Record report) {
+        return ReportJson.writeCamelCase(report).encode();
+    }
+
+    private static String text(List<? extends Record> rows) {
+        return new JsonArray(rows.stream().map(ReportJson::writeCamelCase).toList()).encode();
     }
 }

@@ -1,25 +1,24 @@
 package io.walrus.node.observe.page;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
+import io.walrus.node.observe.page.Listing.Page;
+import io.walrus.node.observe.page.TopicPages.PartitionName;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.ReadableEntries;
+import io.walrus.report.ReportJson.Inline;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +47,30 @@ public final class KafkaGroupPages {
     /** A topic that a group reads; empty for a group that has members but no topic. */
     private record Subscription(Group group, String topic) {}
 
+    /** The page of one group. */
+    public record Details(
+            Page<Offset> offsets, Summary summary, Optional<List<KafkaGroup.Member>> members) {}
+
+    /** Only the rows of a list name their topic. */
+    record Summary(
+            String group,
+            int partitions,
+            Optional<Integer> coordinator,
+            Optional<Description> description,
+            Optional<Long> lag,
+            boolean isComplete,
+            Optional<String> topic) {}
+
+    record Description(String state, String protocol, String assignor, int memberCount)
+            implements Inline {}
+
+    record Offset(
+            PartitionName name,
+            Optional<Long> committed,
+            Optional<Long> end,
+            Optional<Long> lag,
+            boolean isComplete) {}
+
     private final ClusterMetadata view;
     private final ClusterQuery query;
 
@@ -57,7 +80,7 @@ public final class KafkaGroupPages {
     }
 
     /** Lists each group's lag in one topic, or in each of its topics. */
-    public CompletionStage<ObjectNode> groups(@Nullable TopicMetadata only, Listing listing) {
+    public CompletionStage<Page<Summary>> groups(@Nullable TopicMetadata only, Listing listing) {
         return groupsIn(view.partitionsOf(OffsetsTopic.NAME))
                 .thenCompose(
                         all ->
@@ -89,7 +112,7 @@ public final class KafkaGroupPages {
      * Describes a group with its members, and lists its offset in each partition of its topics. An
      * unknown group has no rows.
      */
-    public CompletionStage<ObjectNode> group(String name, Listing listing) {
+    public CompletionStage<Details> group(String name, Listing listing) {
         return groupsIn(
                         CommittedOffsets.partition(view, CommittedOffsets.partitionOf(name))
                                 .stream()
@@ -101,25 +124,28 @@ public final class KafkaGroupPages {
                                         .filter(this::isVisible)
                                         .findFirst()
                                         .map(group -> group(group, listing))
-                                        .orElseGet(() -> unknown(name, listing)));
+                                        .orElseGet(() -> unknown(name)));
     }
 
     private boolean isVisible(Group group) {
         return query.seesAll() || group.topics().stream().anyMatch(query::isVisible);
     }
 
-    private CompletionStage<ObjectNode> unknown(String name, Listing listing) {
-        ObjectNode summary = JsonNodeFactory.instance.objectNode();
-        summary.put("group", name).put("partitions", 0).put("complete", true);
-        return listing.fetch(
-                        query,
-                        List.<String>of(),
-                        none -> none,
-                        (none, max) -> CompletableFuture.completedStage(summary))
-                .thenApply(list -> list.set("summary", summary));
+    private static CompletionStage<Details> unknown(String name) {
+        var none = new Page<Offset>(0, 0, 1, 1, Listing.ROWS_PER_PAGE, List.of());
+        var summary =
+                new Summary(
+                        name,
+                        0,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        true,
+                        Optional.empty());
+        return CompletableFuture.completedStage(new Details(none, summary, Optional.empty()));
     }
 
-    private CompletionStage<ObjectNode> group(Group group, Listing listing) {
+    private CompletionStage<Details> group(Group group, Listing listing) {
         List<TopicMetadata> partitions =
                 group.topics().stream()
                         .filter(query::isVisible)
@@ -128,8 +154,8 @@ public final class KafkaGroupPages {
         return listing.fetch(
                         query, partitions, ClientTopics::nameOf, (one, max) -> offset(group, one))
                 .thenCombine(
-                        total(group, partitions, Listing.PARTITIONS_PER_PAGE_MAX),
-                        (list, total) -> list.<ObjectNode>set("summary", total))
+                        total(group, partitions, Listing.PARTITIONS_PER_PAGE_MAX, Optional.empty()),
+                        (list, total) -> new Details(list, total, Optional.empty()))
                 .thenCombineAsync(members(group), this::withMembers, query.worker());
     }
 
@@ -146,33 +172,25 @@ public final class KafkaGroupPages {
                 .thenApply(reply -> reply.flatMap(known -> known));
     }
 
-    private ObjectNode withMembers(ObjectNode page, Optional<KafkaGroupStatus> found) {
+    private Details withMembers(Details page, Optional<KafkaGroupStatus> found) {
         if (found.isEmpty() || !found.get().group().isDescribed()) {
             return page;
         }
-        ArrayNode members = page.putArray("members");
-        for (KafkaGroup.Member member : found.get().members()) {
-            ObjectNode assignment =
-                    members.addObject()
-                            .put("id", member.id())
-                            .put("instanceId", member.instanceId())
-                            .put("clientId", member.clientId())
-                            .put("host", member.host())
-                            .putObject("assignment");
-            member.assignment()
-                    .forEach(
-                            (topic, partitions) -> {
-                                if (query.isVisible(topic)) {
-                                    partitions.forEach(assignment.putArray(topic)::add);
-                                }
-                            });
-        }
+        List<KafkaGroup.Member> members =
+                found.get().members().stream().map(this::visible).toList();
         int count = found.get().memberCount();
         if (members.size() < count) {
             query.problem(
                     "Only %,d of the %,d members are listed.".formatted(members.size(), count));
         }
-        return page;
+        return new Details(page.offsets(), page.summary(), Optional.of(members));
+    }
+
+    private KafkaGroup.Member visible(KafkaGroup.Member member) {
+        var assignment = new LinkedHashMap<>(member.assignment());
+        assignment.keySet().removeIf(topic -> !query.isVisible(topic));
+        return new KafkaGroup.Member(
+                member.id(), member.instanceId(), member.clientId(), member.host(), assignment);
     }
 
     private CompletionStage<List<Group>> groupsIn(List<TopicMetadata> stores) {
@@ -208,41 +226,38 @@ public final class KafkaGroupPages {
         return list.groups().stream().map(status -> new Group(status, store)).toList();
     }
 
-    private CompletionStage<ObjectNode> summary(Subscription one, int max) {
+    private CompletionStage<Summary> summary(Subscription one, int max) {
         List<TopicMetadata> partitions =
                 one.topic().isEmpty() ? List.of() : view.partitionsOf(one.topic());
-        return total(one.group(), partitions, max).thenApply(row -> row.put("topic", one.topic()));
+        return total(one.group(), partitions, max, Optional.of(one.topic()));
     }
 
-    private CompletionStage<ObjectNode> total(Group group, List<TopicMetadata> all, int max) {
-        ObjectNode row = JsonNodeFactory.instance.objectNode();
-        row.put("group", group.name()).put("partitions", all.size());
-        row.put("coordinator", group.store().lastSegment().leaderNode());
-        KafkaGroup state = group.status().group();
-        if (state.isDescribed()) {
-            row.put("state", state.state())
-                    .put("protocol", state.protocol())
-                    .put("assignor", state.assignor())
-                    .put("memberCount", group.status().memberCount());
-        }
+    private CompletionStage<Summary> total(
+            Group group, List<TopicMetadata> all, int max, Optional<String> topic) {
         return query.each(
                         Listing.first(max, all, "Kafka group " + group.name(), query),
                         partition -> offset(group, partition))
-                .thenApply(
-                        rows -> {
-                            long[] known =
-                                    rows.stream()
-                                            .filter(one -> one.has("lag"))
-                                            .mapToLong(one -> one.get("lag").asLong())
-                                            .toArray();
-                            if (known.length > 0) {
-                                row.put("lag", Arrays.stream(known).sum());
-                            }
-                            return row.put("complete", known.length == all.size());
-                        });
+                .thenApply(rows -> sum(group, all.size(), rows, topic));
     }
 
-    private CompletionStage<ObjectNode> offset(Group group, TopicMetadata partition) {
+    private static Summary sum(
+            Group group, int partitions, List<Offset> rows, Optional<String> topic) {
+        KafkaGroup state = group.status().group();
+        int members = group.status().memberCount();
+        var description =
+                new Description(state.state(), state.protocol(), state.assignor(), members);
+        List<Long> lags = rows.stream().flatMap(row -> row.lag().stream()).toList();
+        return new Summary(
+                group.name(),
+                partitions,
+                Optional.of(group.store().lastSegment().leaderNode()),
+                state.isDescribed() ? Optional.of(description) : Optional.empty(),
+                lags.stream().reduce(Long::sum),
+                lags.size() == partitions,
+                topic);
+    }
+
+    private CompletionStage<Offset> offset(Group group, TopicMetadata partition) {
         // Only one coordinator is asked, so the others may be down.
         return query.fetch(
                         group.store(),
@@ -255,19 +270,16 @@ public final class KafkaGroupPages {
                 .thenCompose(counted -> counted);
     }
 
-    private CompletionStage<ObjectNode> row(
+    private CompletionStage<Offset> row(
             Group group,
             TopicMetadata partition,
             Optional<Map<String, Long>> offsets,
             Optional<ReadableEntries> entries) {
-        OptionalLong committed =
-                offsets.map(byGroup -> byGroup.get(group.name()))
-                        .map(OptionalLong::of)
-                        .orElse(OptionalLong.empty());
-        ObjectNode row = TopicPages.rowOf(partition);
-        committed.ifPresent(known -> row.put("committed", known));
-        return TopicPages.withLag(
-                        query, row, partition, entries, offsets.map(known -> committed.orElse(0)))
-                .thenApply(counted -> counted.put("complete", counted.has("lag")));
+        Optional<Long> committed = offsets.map(byGroup -> byGroup.get(group.name()));
+        Optional<Long> end = entries.map(ReadableEntries::end);
+        var name = PartitionName.of(partition);
+        return TopicPages.lagIfKnown(
+                        query, partition, entries, offsets.map(known -> committed.orElse(0L)))
+                .thenApply(lag -> new Offset(name, committed, end, lag, lag.isPresent()));
     }
 }

@@ -1,7 +1,6 @@
 package io.walrus.node.observe.page;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.walrus.report.ReportJson.Inline;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;
@@ -21,6 +20,10 @@ public record Listing(String search, int page) {
     /** Limits the partitions that the rows of one page add up, and with them its requests. */
     static final int PARTITIONS_PER_PAGE_MAX = 5_000;
 
+    /** The rows of one page, out of {@code total} of which {@code matches} contain the text. */
+    public record Page<R>(int total, int matches, int page, int pages, int pageSize, List<R> rows)
+            implements Inline {}
+
     public Listing {
         search = search.strip().toLowerCase(Locale.ROOT);
     }
@@ -31,11 +34,11 @@ public record Listing(String search, int page) {
      * @param names returns the text that is searched
      * @param row fetches one row, asking at most the given number of partitions
      */
-    <T> CompletionStage<ObjectNode> fetch(
+    <T, R> CompletionStage<Page<R>> fetch(
             ClusterQuery query,
             List<T> all,
             Function<T, String> names,
-            BiFunction<T, Integer, CompletionStage<ObjectNode>> row) {
+            BiFunction<T, Integer, CompletionStage<R>> row) {
         List<T> matches =
                 all.stream()
                         .filter(item -> names.apply(item).toLowerCase(Locale.ROOT).contains(search))
@@ -46,20 +49,10 @@ public record Listing(String search, int page) {
                 matches.subList(
                         (shown - 1) * ROWS_PER_PAGE,
                         Math.min(matches.size(), shown * ROWS_PER_PAGE));
-        ObjectNode list =
-                JsonNodeFactory.instance
-                        .objectNode()
-                        .put("total", all.size())
-                        .put("matches", matches.size())
-                        .put("page", shown)
-                        .put("pages", pages)
-                        .put("pageSize", ROWS_PER_PAGE);
+        int found = matches.size();
         return query.each(items, item -> row.apply(item, PARTITIONS_PER_PAGE_MAX / items.size()))
                 .thenApply(
-                        rows -> {
-                            list.putArray("rows").addAll(rows);
-                            return list;
-                        });
+                        rows -> new Page<>(all.size(), found, shown, pages, ROWS_PER_PAGE, rows));
     }
 
     /** Returns the first partitions of a topic, and records a problem if that leaves some out. */

@@ -3,9 +3,11 @@ package io.walrus.node.observe.page;
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.segment.RefusedException;
-import io.walrus.node.task.DiskUsage;
-import io.walrus.node.task.RebalanceReport;
 import io.walrus.protocol.Reply;
+import io.walrus.report.MetricsReport;
+import io.walrus.report.RebalanceReport;
+import io.walrus.report.ReportJson;
+import io.walrus.report.ReportJson.Inline;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -20,20 +22,12 @@ public record NodeLoad(
         @Nullable Long pendingBytes,
         @Nullable Long pendingLeaders,
         @Nullable Long movedBytes,
-        @Nullable String waitingFor) {
+        @Nullable String waitingFor)
+        implements Inline {
 
     /** Returns this node's own figures. */
     static NodeLoad of(NodeStatus status) {
-        Optional<DiskUsage> disk = Optional.ofNullable(status.disks().get(status.facts().nodeId()));
-        RebalanceReport rebalancing = status.rebalancing();
-        return new NodeLoad(
-                disk.map(DiskUsage::storedBytes).orElse(null),
-                disk.map(DiskUsage::logicalBytes).orElse(null),
-                disk.map(DiskUsage::freeBytes).orElse(null),
-                rebalancing.pendingBytes(),
-                rebalancing.pendingLeaders(),
-                rebalancing.movedBytes(),
-                rebalancing.waitingFor().isEmpty() ? null : rebalancing.waitingFor());
+        return of(status.conditions(), Optional.of(status.rebalancing()));
     }
 
     /** Reads another member's reply to METRICS, and throws if that is an error. */
@@ -41,15 +35,19 @@ public record NodeLoad(
         if (reply instanceof Reply.Err err) {
             throw new RefusedException(err);
         }
-        var metrics = new JsonObject(((Reply.Json) reply).text());
-        JsonObject rebalance = metrics.getJsonObject("rebalance", new JsonObject());
+        var metrics =
+                ReportJson.read(new JsonObject(((Reply.Json) reply).text()), MetricsReport.class);
+        return of(metrics.host(), metrics.rebalance());
+    }
+
+    private static NodeLoad of(MetricsReport.Host host, Optional<RebalanceReport> work) {
         return new NodeLoad(
-                metrics.getLong("stored_bytes"),
-                metrics.getLong("logical_bytes", metrics.getLong("stored_bytes")),
-                metrics.getLong("disk_free_bytes"),
-                rebalance.getLong("pending_bytes"),
-                rebalance.getLong("pending_leaders"),
-                rebalance.getLong("moved_bytes"),
-                rebalance.getString("waiting_for"));
+                host.storedBytes().orElse(null),
+                host.logicalBytes().or(host::storedBytes).orElse(null),
+                host.diskFreeBytes().orElse(null),
+                work.map(RebalanceReport::pendingBytes).orElse(null),
+                work.map(RebalanceReport::pendingLeaders).orElse(null),
+                work.map(RebalanceReport::movedBytes).orElse(null),
+                work.map(RebalanceReport::waitingFor).filter(why -> !why.isEmpty()).orElse(null));
     }
 }

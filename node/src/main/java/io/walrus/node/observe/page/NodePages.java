@@ -1,7 +1,5 @@
 package io.walrus.node.observe.page;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.PlacementWarnings;
@@ -12,10 +10,14 @@ import java.util.concurrent.CompletionStage;
 /** What only each member knows about itself: its disk, and its progress in rebalancing. */
 final class NodePages {
 
+    record Nodes(List<String> warnings, List<Row> rows) {}
+
+    record Row(int id, Optional<NodeLoad> load) {}
+
     private NodePages() {}
 
     /** Asks the live members for their figures. The other members have no row. */
-    static CompletionStage<ObjectNode> nodes(NodeStatus status, ClusterQuery query) {
+    static CompletionStage<Nodes> nodes(NodeStatus status, ClusterQuery query) {
         List<NodeMetadata> live =
                 status.view().nodes().values().stream()
                         .filter(
@@ -23,28 +25,14 @@ final class NodePages {
                                         status.liveNodes().contains(node.id())
                                                 || status.view().isDraining(node.id()))
                         .toList();
-        ObjectNode page = JsonNodeFactory.instance.objectNode();
-        PlacementWarnings.of(status).forEach(page.putArray("warnings")::add);
+        List<String> warnings = PlacementWarnings.of(status);
         return query.each(live, node -> row(node, query))
-                .thenApply(
-                        rows -> {
-                            page.putArray("rows").addAll(rows);
-                            return page;
-                        });
+                .thenApply(rows -> new Nodes(warnings, rows));
     }
 
-    private static CompletionStage<ObjectNode> row(NodeMetadata node, ClusterQuery query) {
-        ObjectNode row = JsonNodeFactory.instance.objectNode().put("id", node.id());
+    private static CompletionStage<Row> row(NodeMetadata node, ClusterQuery query) {
         return query.loadOf(node)
-                .thenApply(
-                        load ->
-                                row.put("storedBytes", load.storedBytes())
-                                        .put("logicalBytes", load.logicalBytes())
-                                        .put("freeBytes", load.freeBytes())
-                                        .put("pendingBytes", load.pendingBytes())
-                                        .put("pendingLeaders", load.pendingLeaders())
-                                        .put("movedBytes", load.movedBytes())
-                                        .put("waitingFor", load.waitingFor()))
+                .thenApply(load -> new Row(node.id(), Optional.of(load)))
                 .exceptionally(
                         failure -> {
                             query.problem(
@@ -52,7 +40,7 @@ final class NodePages {
                                             .formatted(
                                                     node.id(),
                                                     ClusterQuery.cause(Optional.empty(), failure)));
-                            return row;
+                            return new Row(node.id(), Optional.empty());
                         });
     }
 }

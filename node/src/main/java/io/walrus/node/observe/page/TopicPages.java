@@ -1,7 +1,5 @@
 package io.walrus.node.observe.page;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
@@ -9,6 +7,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.observe.ClientTopics;
+import io.walrus.node.observe.page.Listing.Page;
 import io.walrus.node.observe.report.TopicReports;
 import io.walrus.node.observe.status.LiveReplicas;
 import io.walrus.node.observe.status.NodeStatus;
@@ -18,8 +17,11 @@ import io.walrus.node.operation.transaction.participant.PartitionStatus;
 import io.walrus.node.storage.Usage;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.ReadableEntries;
+import io.walrus.report.ReportJson;
+import io.walrus.report.ReportJson.Inline;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +38,53 @@ public final class TopicPages {
 
     /** A named cursor, or the shared cursor if it has no place in the metadata. */
     private record Cursor(TopicMetadata partition, String name, Optional<CursorPosition> place) {}
+
+    /** A topic, as {@link TopicReports} describes it, with what its partitions add up to. */
+    public record Summary(
+            Record topic,
+            Optional<Settings> settings,
+            long groups,
+            String retention,
+            int replicas,
+            long missingReplicas,
+            @ReportJson.Key("isCompacted") boolean isCompacted,
+            Totals totals) {}
+
+    record Settings(
+            long id,
+            String reads,
+            boolean hasOwnRetention,
+            Map<String, String> settings,
+            boolean awaitsOptIn,
+            @ReportJson.Key("isCompressed") boolean isCompressed)
+            implements Inline {}
+
+    record Totals(
+            long entries, boolean isComplete, Optional<Long> bytes, Optional<Long> storedBytes)
+            implements Inline {}
+
+    record PartitionName(String topic, int partition, int partitions) implements Inline {
+        static PartitionName of(TopicMetadata one) {
+            return new PartitionName(one.topicName(), one.partition(), one.partitions());
+        }
+    }
+
+    record PartitionRow(
+            PartitionName name,
+            int leader,
+            List<Integer> replicas,
+            int segmentCount,
+            long missingReplicas,
+            long start,
+            Optional<Long> end,
+            Totals totals) {}
+
+    record CursorRow(
+            PartitionName name,
+            String cursor,
+            Optional<Long> offset,
+            Optional<Long> end,
+            Optional<Long> lag) {}
 
     private final NodeStatus status;
     private final ClusterMetadata view;
@@ -56,12 +105,12 @@ public final class TopicPages {
     }
 
     /** Lists the topics by name. */
-    public CompletionStage<ObjectNode> topics(Listing listing) {
+    public CompletionStage<Page<Summary>> topics(Listing listing) {
         return listing.fetch(
                 query,
                 visibleTopics().toList(),
                 TopicMetadata::name,
-                (topic, max) -> summary(topic, reports.brief(topic), max));
+                (topic, max) -> summary(topic, reports.brief(topic), Optional.empty(), max));
     }
 
     private Stream<TopicMetadata> visibleTopics() {
@@ -69,43 +118,55 @@ public final class TopicPages {
     }
 
     /** Lists one topic, or all, with the newest segments. */
-    public CompletionStage<ObjectNode> segments(@Nullable TopicMetadata only, Listing listing) {
+    public CompletionStage<Page<Summary>> segments(@Nullable TopicMetadata only, Listing listing) {
         return listing.fetch(
                 query,
                 only == null ? visibleTopics().toList() : List.of(only),
                 TopicMetadata::name,
-                (topic, max) -> summary(topic, reports.recent(topic), max));
+                (topic, max) -> summary(topic, reports.recent(topic), Optional.empty(), max));
     }
 
     /** Describes a topic, given its partition 0. */
-    public CompletionStage<ObjectNode> topic(TopicMetadata topic) {
-        ObjectNode row = reports.brief(topic);
-        row.put("id", topic.id()).put("reads", topic.reads().word());
-        row.put("hasOwnRetention", !view.limitsApplyTo(topic));
-        ObjectNode settings = row.putObject("settings");
-        topic.settings().forEach(settings::put);
-        settings.remove(TopicSettings.COMPACTION_ENABLED);
-        row.put("awaitsOptIn", TopicSettings.awaitsOptIn(topic.settings()));
-        row.put("isCompressed", TopicSettings.isCompressionEnabled(topic.settings()));
-        return summary(topic, row, Listing.PARTITIONS_PER_PAGE_MAX);
+    public CompletionStage<Summary> topic(TopicMetadata topic) {
+        var shown = new LinkedHashMap<>(topic.settings());
+        shown.remove(TopicSettings.COMPACTION_ENABLED);
+        var settings =
+                new Settings(
+                        topic.id(),
+                        topic.reads().word(),
+                        !view.limitsApplyTo(topic),
+                        shown,
+                        TopicSettings.awaitsOptIn(topic.settings()),
+                        TopicSettings.isCompressionEnabled(topic.settings()));
+        return summary(
+                topic,
+                reports.brief(topic),
+                Optional.of(settings),
+                Listing.PARTITIONS_PER_PAGE_MAX);
     }
 
-    private CompletionStage<ObjectNode> summary(TopicMetadata topic, ObjectNode row, int max) {
+    private CompletionStage<Summary> summary(
+            TopicMetadata topic, Record report, Optional<Settings> settings, int max) {
         List<TopicMetadata> partitions = view.partitionsOf(topic.name());
-        row.put("groups", GroupTopic.namesIn(view, topic.id()).count());
-        row.put("retention", view.retentionOf(topic).word());
-        row.put("replicas", view.replicasOf(topic));
-        row.put("missingReplicas", missingReplicas(partitions));
-        row.put("isCompacted", TopicSettings.isCompactionEnabled(topic.settings()));
-        List<TopicMetadata> asked = Listing.first(max, partitions, topic.name(), query);
+        return totalsOf(partitions, Listing.first(max, partitions, topic.name(), query))
+                .thenApply(
+                        totals ->
+                                new Summary(
+                                        report,
+                                        settings,
+                                        GroupTopic.namesIn(view, topic.id()).count(),
+                                        view.retentionOf(topic).word(),
+                                        view.replicasOf(topic),
+                                        missingReplicas(partitions),
+                                        TopicSettings.isCompactionEnabled(topic.settings()),
+                                        totals));
+    }
+
+    private CompletionStage<Totals> totalsOf(List<TopicMetadata> all, List<TopicMetadata> asked) {
         return query.each(asked, this::countOf)
                 .thenCombine(
                         query.each(asked, this::usageOf),
-                        (counts, sizes) ->
-                                withSizes(
-                                        withEntries(row, partitions, counts),
-                                        partitions.size(),
-                                        sizes));
+                        (counts, sizes) -> sum(all, counts, sizes));
     }
 
     /** The request for the partition's end reports the problem if a node is down. */
@@ -114,19 +175,9 @@ public final class TopicPages {
                 .exceptionally(unknown -> new Usage(Map.of(), false));
     }
 
-    /** A partial sum would look like a better compression, so it is left out. */
-    private static ObjectNode withSizes(ObjectNode row, int partitions, List<Usage> sizes) {
-        if (sizes.size() < partitions || !sizes.stream().allMatch(Usage::isComplete)) {
-            return row;
-        }
-        Usage.Size total =
-                sizes.stream().map(Usage::total).reduce(Usage.Size.NONE, Usage.Size::plus);
-        return row.put("bytes", total.bytes()).put("storedBytes", total.storedBytes());
-    }
-
     /** A partition whose end is unknown counts with its sealed entries. */
-    private static ObjectNode withEntries(
-            ObjectNode row, List<TopicMetadata> partitions, List<Optional<Long>> counts) {
+    private static Totals sum(
+            List<TopicMetadata> partitions, List<Optional<Long>> counts, List<Usage> sizes) {
         long entries = 0;
         boolean isComplete = true;
         for (int i = 0; i < partitions.size(); i++) {
@@ -135,7 +186,14 @@ public final class TopicPages {
             isComplete &= count.isPresent();
             entries += count.orElseGet(() -> TopicReports.sealedEntries(partition));
         }
-        return row.put("entries", entries).put("complete", isComplete);
+        // A partial sum would look like a better compression, so it is left out.
+        if (sizes.size() < partitions.size() || !sizes.stream().allMatch(Usage::isComplete)) {
+            return new Totals(entries, isComplete, Optional.empty(), Optional.empty());
+        }
+        Usage.Size size =
+                sizes.stream().map(Usage::total).reduce(Usage.Size.NONE, Usage.Size::plus);
+        return new Totals(
+                entries, isComplete, Optional.of(size.bytes()), Optional.of(size.storedBytes()));
     }
 
     private long missingReplicas(List<TopicMetadata> partitions) {
@@ -149,7 +207,7 @@ public final class TopicPages {
     }
 
     /** Lists the partitions of a topic. */
-    public CompletionStage<ObjectNode> partitions(TopicMetadata topic, Listing listing) {
+    public CompletionStage<Page<PartitionRow>> partitions(TopicMetadata topic, Listing listing) {
         return listing.fetch(
                 query,
                 view.partitionsOf(topic.name()),
@@ -157,30 +215,26 @@ public final class TopicPages {
                 (partition, max) -> partition(partition));
     }
 
-    private CompletionStage<ObjectNode> partition(TopicMetadata partition) {
+    private CompletionStage<PartitionRow> partition(TopicMetadata partition) {
+        List<TopicMetadata> one = List.of(partition);
         return endOf(partition)
-                .thenApply(end -> partition(partition, end))
-                .thenCombine(
-                        countOf(partition),
-                        (row, count) -> withEntries(row, List.of(partition), List.of(count)))
-                .thenCombine(usageOf(partition), (row, usage) -> withSizes(row, 1, List.of(usage)));
+                .thenCombine(totalsOf(one, one), (end, totals) -> row(partition, end, totals));
     }
 
-    private ObjectNode partition(TopicMetadata partition, Optional<Long> end) {
-        ObjectNode row = rowOf(partition);
-        row.put("leader", partition.lastSegment().leaderNode());
-        partition.lastSegment().holders(view).stream()
-                .sorted()
-                .forEach(row.putArray("replicas")::add);
-        row.put("segmentCount", partition.segments().size());
-        row.put("missingReplicas", missingReplicas(List.of(partition)));
-        row.put("start", partition.startOffset());
-        end.ifPresent(known -> row.put("end", known));
-        return row;
+    private PartitionRow row(TopicMetadata partition, Optional<Long> end, Totals totals) {
+        return new PartitionRow(
+                PartitionName.of(partition),
+                partition.lastSegment().leaderNode(),
+                partition.lastSegment().holders(view).stream().sorted().toList(),
+                partition.segments().size(),
+                missingReplicas(List.of(partition)),
+                partition.startOffset(),
+                end,
+                totals);
     }
 
     /** Lists the cursors of one topic, or of all. Named cursors come before the shared ones. */
-    public CompletionStage<ObjectNode> cursors(@Nullable TopicMetadata only, Listing listing) {
+    public CompletionStage<Page<CursorRow>> cursors(@Nullable TopicMetadata only, Listing listing) {
         List<TopicMetadata> partitions =
                 only == null
                         ? visibleTopics()
@@ -207,35 +261,35 @@ public final class TopicPages {
                 (cursor, max) -> cursor(cursor));
     }
 
-    private CompletionStage<ObjectNode> cursor(Cursor cursor) {
+    private CompletionStage<CursorRow> cursor(Cursor cursor) {
         TopicMetadata partition = cursor.partition();
-        ObjectNode row = rowOf(partition).put("cursor", cursor.name());
+
         return placeOf(cursor)
                 .thenCompose(
                         place ->
                                 place.map(known -> offsetOf(query, partition, known))
                                         .orElse(CompletableFuture.completedStage(Optional.empty())))
                 .thenCombine(
-                        entriesOf(partition),
-                        (offset, entries) -> {
-                            offset.ifPresent(known -> row.put("offset", known));
-                            return withLag(query, row, partition, entries, offset);
-                        })
+                        entriesOf(partition), (offset, entries) -> row(cursor, offset, entries))
                 .thenCompose(counted -> counted);
     }
 
-    /** Adds the partition's end and a reader's lag to a row, as far as they are known. */
-    static CompletionStage<ObjectNode> withLag(
+    private CompletionStage<CursorRow> row(
+            Cursor cursor, Optional<Long> offset, Optional<ReadableEntries> entries) {
+        var name = PartitionName.of(cursor.partition());
+        Optional<Long> end = entries.map(ReadableEntries::end);
+        return lagIfKnown(query, cursor.partition(), entries, offset)
+                .thenApply(lag -> new CursorRow(name, cursor.name(), offset, end, lag));
+    }
+
+    static CompletionStage<Optional<Long>> lagIfKnown(
             ClusterQuery query,
-            ObjectNode row,
             TopicMetadata partition,
             Optional<ReadableEntries> entries,
             Optional<Long> offset) {
-        entries.ifPresent(known -> row.put("end", known.end()));
         return entries.isEmpty() || offset.isEmpty()
-                ? CompletableFuture.completedStage(row)
-                : lagAt(query, partition, entries.get(), offset.get())
-                        .thenApply(lag -> row.put("lag", lag));
+                ? CompletableFuture.completedStage(Optional.empty())
+                : lagAt(query, partition, entries.get(), offset.get()).thenApply(Optional::of);
     }
 
     /** Counts the entries from a topic offset on. Never fails. */
@@ -247,12 +301,7 @@ public final class TopicPages {
 
     private CompletionStage<Optional<Long>> countOf(TopicMetadata partition) {
         return entriesOf(partition)
-                .thenCompose(
-                        entries ->
-                                entries.isEmpty()
-                                        ? CompletableFuture.completedStage(Optional.empty())
-                                        : lagAt(query, partition, entries.get(), 0)
-                                                .thenApply(Optional::of));
+                .thenCompose(entries -> lagIfKnown(query, partition, entries, Optional.of(0L)));
     }
 
     private CompletionStage<Optional<CursorPosition>> placeOf(Cursor cursor) {
@@ -330,14 +379,5 @@ public final class TopicPages {
                 plane ->
                         plane.offsets(StoredTopic.of(partition))
                                 .thenApply(offsets -> ReaderLags.readable(partition, offsets)));
-    }
-
-    /** Starts a row about one partition. */
-    static ObjectNode rowOf(TopicMetadata partition) {
-        return JsonNodeFactory.instance
-                .objectNode()
-                .put("topic", partition.topicName())
-                .put("partition", partition.partition())
-                .put("partitions", partition.partitions());
     }
 }

@@ -49,7 +49,7 @@ public final class TransactionPages {
     }
 
     /** Lists one page, oldest first, with the readers in the first partitions of each row. */
-    public CompletionStage<ObjectNode> page(Listing listing) {
+    public CompletionStage<Listing.Page<ObjectNode>> page(Listing listing) {
         return all().thenCompose(
                         all ->
                                 listing.fetch(

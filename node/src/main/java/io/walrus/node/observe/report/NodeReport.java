@@ -1,64 +1,73 @@
 package io.walrus.node.observe.report;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.node.observe.status.NodeFacts;
+import io.walrus.node.observe.status.NodeHealth;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
+import java.util.List;
+import java.util.Optional;
 
 /** One node as JSON. */
-public final class NodeReport {
+public record NodeReport(
+        int id,
+        String version,
+        String clientAddress,
+        String dataDir,
+        String fsync,
+        long startedMillis,
+        long connections,
+        long leaseMillisLeft,
+        long forwardedEntries,
+        long forwardedRequests,
+        Health health,
+        Log log,
+        Disk disk,
+        Recovery recovery) {
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    private NodeReport() {}
+    public record Health(
+            boolean isReady,
+            String sentence,
+            List<String> problems,
+            long segmentsWithTooFewReplicas) {
+        public static Health of(NodeHealth health, NodeStatus status) {
+            long tooFew = status.replicaCounts().segments();
+            return new Health(health.ready(), health.sentence(), health.problems(), tooFew);
+        }
+    }
 
-    public static ObjectNode of(NodeStatus status, ObjectNode health) {
+    record Log(long streams, long syncs, long syncMillis, long bytesOnDisk, boolean failed) {}
+
+    record Disk(long freeBytes, long totalBytes, Optional<String> forecast) {}
+
+    record Recovery(long millis, int cuts, int damages, String summary) {}
+
+    public static NodeReport of(NodeStatus status) {
         NodeFacts facts = status.facts();
-        ObjectNode node = JsonNodeFactory.instance.objectNode();
-        node.put("id", facts.nodeId());
-        node.put("version", facts.version());
-        node.put("clientAddress", facts.clientAddress());
-        node.put("dataDir", facts.dataDir());
-        node.put("fsync", facts.fsync());
-        node.put("startedMillis", facts.startedMillis());
-        node.put("connections", status.clientConnections().open());
-        node.put("leaseMillisLeft", Math.max(0, status.leaseNanosLeft()) / NANOS_PER_MILLI);
-        node.put("forwardedEntries", status.forwardedEntries());
-        node.put("forwardedRequests", status.forwardedQuestions());
-        node.set("health", health);
-        node.set("log", log(status.log()));
-        ObjectNode disk = disk(status.disk());
-        status.diskForecast().ifPresent(sentence -> disk.put("forecast", sentence));
-        node.set("disk", disk);
-        node.set("recovery", recovery(status.recovery()));
-        return node;
-    }
-
-    private static ObjectNode log(WalStats stats) {
-        ObjectNode log = JsonNodeFactory.instance.objectNode();
-        log.put("streams", stats.topics());
-        log.put("syncs", stats.syncs());
-        log.put("syncMillis", stats.syncNanos() / NANOS_PER_MILLI);
-        log.put("bytesOnDisk", stats.bytesOnDisk());
-        log.put("failed", stats.failed());
-        return log;
-    }
-
-    private static ObjectNode disk(NodeStatus.DiskSpace space) {
-        ObjectNode disk = JsonNodeFactory.instance.objectNode();
-        disk.put("freeBytes", space.free());
-        disk.put("totalBytes", space.total());
-        return disk;
-    }
-
-    private static ObjectNode recovery(RecoveryReport report) {
-        ObjectNode recovery = JsonNodeFactory.instance.objectNode();
-        recovery.put("millis", report.took().toMillis());
-        recovery.put("cuts", report.cuts().size());
-        recovery.put("damages", report.damages().size());
-        recovery.put("summary", report.summary());
-        return recovery;
+        WalStats log = status.log();
+        long syncMillis = log.syncNanos() / NANOS_PER_MILLI;
+        NodeStatus.DiskSpace disk = status.disk();
+        RecoveryReport recovery = status.recovery();
+        return new NodeReport(
+                facts.nodeId(),
+                facts.version(),
+                facts.clientAddress(),
+                facts.dataDir(),
+                facts.fsync(),
+                facts.startedMillis(),
+                status.clientConnections().open(),
+                Math.max(0, status.leaseNanosLeft()) / NANOS_PER_MILLI,
+                status.forwardedEntries(),
+                status.forwardedQuestions(),
+                Health.of(NodeHealth.of(status), status),
+                new Log(log.topics(), log.syncs(), syncMillis, log.bytesOnDisk(), log.failed()),
+                new Disk(disk.free(), disk.total(), status.diskForecast()),
+                new Recovery(
+                        recovery.took().toMillis(),
+                        recovery.cuts().size(),
+                        recovery.damages().size(),
+                        recovery.summary()));
     }
 }

@@ -15,7 +15,6 @@ import io.walrus.node.observe.status.TopicCensus;
 import io.walrus.protocol.Partition;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.MetricsReport.LogIndex;
-import io.walrus.report.RebalanceReport;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ServerInfo;
 import java.util.List;
@@ -129,10 +128,7 @@ public final class NodeReports {
                         status.conditions(),
                         status.clockSkewMillis(),
                         status.clockWarning(),
-                        Optional.of(
-                                ReportJson.read(
-                                        ReportJson.write(status.rebalancing()),
-                                        RebalanceReport.class)),
+                        Optional.of(status.rebalancing()),
                         replicas.warnings(),
                         replicas.usage());
         return ReportJson.write(metrics).encode();

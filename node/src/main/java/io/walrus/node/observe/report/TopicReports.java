@@ -1,8 +1,5 @@
 package io.walrus.node.observe.report;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
@@ -11,8 +8,11 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.status.LiveReplicas;
 import io.walrus.node.observe.status.NodeStatus;
+import io.walrus.report.ReportJson.Inline;
+import io.walrus.report.ReportJson.OmitEmpty;
 import java.util.List;
-import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Topics as JSON: in short, with their newest segments, or with all of them. */
 public final class TopicReports {
@@ -23,6 +23,44 @@ public final class TopicReports {
     /** The report of a topic describes this many of its partitions. */
     private static final int PARTITIONS_MAX = 100;
 
+    /** A topic with several partitions. */
+    private record Sum(
+            String name,
+            int partitions,
+            long segmentCount,
+            boolean isOpen,
+            long sealedEntries,
+            String retention,
+            @OmitEmpty List<Segment> openSegments,
+            @OmitEmpty List<Single> partitionDetails)
+            implements Inline {}
+
+    /** A partition. {@code partitions} is 1 if it stands for its whole topic, and otherwise 0. */
+    private record Single(
+            String name,
+            int segmentCount,
+            int leader,
+            boolean isOpen,
+            long sealedEntries,
+            Optional<Details> details,
+            @OmitEmpty int partitions)
+            implements Inline {}
+
+    private record Details(
+            long epoch, CursorPosition cursorCheckpoint, List<Segment> segments, String retention)
+            implements Inline {}
+
+    private record Segment(
+            int number,
+            SegmentState state,
+            int leader,
+            long epoch,
+            OptionalLong baseOffset,
+            OptionalLong entries,
+            List<Integer> replicas,
+            int missingReplicas,
+            @OmitEmpty long firstOffset) {}
+
     private final NodeStatus status;
 
     public TopicReports(NodeStatus status) {
@@ -30,43 +68,35 @@ public final class TopicReports {
     }
 
     /** A whole topic, given its partition 0. Only a topic with one partition has one leader. */
-    public ObjectNode brief(TopicMetadata topic) {
+    public Record brief(TopicMetadata topic) {
         return topic.partitions() == 1
-                ? briefPartition(topic).put("partitions", 1)
-                : sum(partitionsOf(topic));
+                ? single(topic, 0, 1)
+                : sum(partitionsOf(topic), List.of(), List.of());
     }
 
     /** A whole topic with its newest segments, or with the open segments of its partitions. */
-    public ObjectNode recent(TopicMetadata topic) {
+    public Record recent(TopicMetadata topic) {
         if (topic.partitions() == 1) {
-            return recentPartition(topic).put("partitions", 1);
+            return single(topic, RECENT_MAX, 1);
         }
         List<TopicMetadata> partitions = partitionsOf(topic);
-        ObjectNode row = sum(partitions);
-        ArrayNode open = row.putArray("openSegments");
         var live = new LiveReplicas(status.view(), status);
-        partitions.stream()
-                .limit(PARTITIONS_MAX)
-                .forEach(partition -> open.add(segment(partition, partition.lastSegment(), live)));
-        return row;
+        var open = partitions.stream().map(one -> segment(one, one.lastSegment(), live));
+        return sum(partitions, open.limit(PARTITIONS_MAX).toList(), List.of());
     }
 
     /** A whole topic with all its segments, or with the newest segments of its partitions. */
-    public ObjectNode full(TopicMetadata topic) {
+    public Record full(TopicMetadata topic) {
         if (topic.partitions() == 1) {
-            return fullPartition(topic).put("partitions", 1);
+            return single(topic, Integer.MAX_VALUE, 1);
         }
         List<TopicMetadata> partitions = partitionsOf(topic);
-        ObjectNode row = sum(partitions);
-        ArrayNode details = row.putArray("partitionDetails");
-        partitions.stream()
-                .limit(PARTITIONS_MAX)
-                .forEach(partition -> details.add(recentPartition(partition)));
-        return row;
+        var details = partitions.stream().map(partition -> single(partition, RECENT_MAX, 0));
+        return sum(partitions, List.of(), details.limit(PARTITIONS_MAX).toList());
     }
 
-    public ObjectNode fullPartition(TopicMetadata partition) {
-        return with(partition, partition.segments());
+    public Record fullPartition(TopicMetadata partition) {
+        return single(partition, Integer.MAX_VALUE, 0);
     }
 
     /** The topic may have been deleted since the caller found it. */
@@ -75,27 +105,27 @@ public final class TopicReports {
         return partitions.isEmpty() ? List.of(topic) : partitions;
     }
 
-    private ObjectNode sum(List<TopicMetadata> partitions) {
-        ObjectNode row = JsonNodeFactory.instance.objectNode();
-        row.put("name", partitions.get(0).name());
-        row.put("partitions", partitions.size());
-        row.put(
-                "segmentCount",
-                partitions.stream().mapToLong(partition -> partition.segments().size()).sum());
-        row.put("open", partitions.stream().allMatch(TopicReports::isOpen));
-        row.put("sealedEntries", partitions.stream().mapToLong(TopicReports::sealedEntries).sum());
-        row.put("retention", status.view().retentionOf(partitions.get(0)).word());
-        return row;
+    private Sum sum(List<TopicMetadata> partitions, List<Segment> open, List<Single> details) {
+        return new Sum(
+                partitions.get(0).name(),
+                partitions.size(),
+                partitions.stream().mapToLong(partition -> partition.segments().size()).sum(),
+                partitions.stream().allMatch(TopicReports::isOpen),
+                partitions.stream().mapToLong(TopicReports::sealedEntries).sum(),
+                status.view().retentionOf(partitions.get(0)).word(),
+                open,
+                details);
     }
 
-    private static ObjectNode briefPartition(TopicMetadata partition) {
-        ObjectNode row = JsonNodeFactory.instance.objectNode();
-        row.put("name", ClientTopics.nameOf(partition));
-        row.put("segmentCount", partition.segments().size());
-        row.put("leader", partition.lastSegment().leaderNode());
-        row.put("open", isOpen(partition));
-        row.put("sealedEntries", sealedEntries(partition));
-        return row;
+    private Single single(TopicMetadata partition, int segmentsMax, int partitions) {
+        return new Single(
+                ClientTopics.nameOf(partition),
+                partition.segments().size(),
+                partition.lastSegment().leaderNode(),
+                isOpen(partition),
+                sealedEntries(partition),
+                segmentsMax == 0 ? Optional.empty() : Optional.of(details(partition, segmentsMax)),
+                partitions);
     }
 
     private static boolean isOpen(TopicMetadata partition) {
@@ -110,44 +140,31 @@ public final class TopicReports {
                         - ClientTopics.holesIn(partition));
     }
 
-    private ObjectNode recentPartition(TopicMetadata partition) {
-        int size = partition.segments().size();
-        return with(partition, partition.segments().subList(Math.max(0, size - RECENT_MAX), size));
-    }
-
-    private ObjectNode with(TopicMetadata topic, List<SegmentMetadata> segments) {
-        ObjectNode row = briefPartition(topic);
-        row.put("epoch", topic.epoch());
-        row.putObject("cursorCheckpoint")
-                .put("segment", topic.cursor().segment())
-                .put("offset", topic.cursor().offset());
-        ArrayNode list = row.putArray("segments");
+    private Details details(TopicMetadata topic, int segmentsMax) {
         ClusterMetadata view = status.view();
-        row.put("retention", view.retentionOf(topic).word());
         var live = new LiveReplicas(view, status);
-        segments.forEach(segment -> list.add(segment(topic, segment, live)));
-        return row;
+        int size = topic.segments().size();
+        List<Segment> newest =
+                topic.segments().subList(Math.max(0, size - segmentsMax), size).stream()
+                        .map(segment -> segment(topic, segment, live))
+                        .toList();
+        return new Details(topic.epoch(), topic.cursor(), newest, view.retentionOf(topic).word());
     }
 
     /** The count of an open segment is known to its leader only; elsewhere the key is missing. */
-    private ObjectNode segment(TopicMetadata topic, SegmentMetadata segment, LiveReplicas live) {
-        ObjectNode row = JsonNodeFactory.instance.objectNode();
-        row.put("number", segment.number());
-        row.put("state", segment.state().name().toLowerCase(Locale.ROOT));
-        row.put("leader", segment.leaderNode());
-        row.put("epoch", segment.epoch());
-        segment.baseOffset().ifPresent(base -> row.put("baseOffset", base));
-        if (segment.count().isPresent()) {
-            row.put("entries", segment.records());
-        } else {
-            status.readableCount(topic, segment).ifPresent(count -> row.put("entries", count));
-        }
-        segment.holders(status.view()).stream().sorted().forEach(row.putArray("replicas")::add);
-        row.put("missingReplicas", live.missing(topic, segment));
+    private Segment segment(TopicMetadata topic, SegmentMetadata segment, LiveReplicas live) {
         CursorPosition beginning = topic.beginning();
-        if (beginning.segment() == segment.number() && beginning.offset() > 0) {
-            row.put("firstOffset", beginning.offset());
-        }
-        return row;
+        return new Segment(
+                segment.number(),
+                segment.state(),
+                segment.leaderNode(),
+                segment.epoch(),
+                segment.baseOffset(),
+                segment.count().isPresent()
+                        ? OptionalLong.of(segment.records())
+                        : status.readableCount(topic, segment),
+                segment.holders(status.view()).stream().sorted().toList(),
+                live.missing(topic, segment),
+                beginning.segment() == segment.number() ? beginning.offset() : 0);
     }
 }

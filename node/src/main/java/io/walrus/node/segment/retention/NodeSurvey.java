@@ -12,6 +12,8 @@ import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.Reply;
+import io.walrus.report.MetricsReport.Host;
+import io.walrus.report.ReportJson;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -30,15 +32,6 @@ import java.util.function.Supplier;
  * <p>The sizes can be 20 seconds old, or a minute more in an idle cluster with over 1,000 topics.
  */
 public final class NodeSurvey {
-
-    private static final String WALL = "clock_millis";
-    private static final String STEADY = "steady_clock_millis";
-    private static final String FULL = "disk_full";
-    private static final String FAULT = "write_fault";
-    private static final String STORED = "stored_bytes";
-    private static final String LOGICAL = "logical_bytes";
-    private static final String FREE = "disk_free_bytes";
-    private static final String TOTAL = "disk_total_bytes";
 
     /** Measuring the log visits every file, so an idle node with more topics does it rarely. */
     private static final int FEW_TOPICS_MAX = 1_000;
@@ -94,32 +87,18 @@ public final class NodeSurvey {
         return clock;
     }
 
-    /** Returns this node's answer, as keys of METRICS. */
-    public Map<String, Object> report() {
-        var report =
-                new TreeMap<String, Object>(
-                        Map.of(
-                                WALL,
-                                clock.wallMillis(),
-                                STEADY,
-                                clock.steadyMillis(),
-                                FULL,
-                                fullDisks().contains(self)));
-        store.writeFault().ifPresent(fault -> report.put(FAULT, fault.label()));
-        DiskUsage disk = disks.get(self);
-        if (disk != null) {
-            report.putAll(
-                    Map.of(
-                            STORED,
-                            disk.storedBytes(),
-                            LOGICAL,
-                            disk.logicalBytes(),
-                            FREE,
-                            disk.freeBytes(),
-                            TOTAL,
-                            disk.totalBytes()));
-        }
-        return report;
+    /** Returns this node's part of METRICS. */
+    public Host report() {
+        Optional<DiskUsage> disk = Optional.ofNullable(disks.get(self));
+        return new Host(
+                Optional.of(clock.wallMillis()),
+                disk.map(DiskUsage::freeBytes),
+                Optional.of(fullDisks().contains(self)),
+                disk.map(DiskUsage::totalBytes),
+                disk.map(DiskUsage::logicalBytes),
+                Optional.of(clock.steadyMillis()),
+                disk.map(DiskUsage::storedBytes),
+                store.writeFault().map(WriteFault::label));
     }
 
     /** Returns the last known disk usage of each member. Earlier releases report none. */
@@ -248,34 +227,31 @@ public final class NodeSurvey {
             others.remove(node);
             return;
         }
-        var metrics = new JsonObject(json.text());
-        if (metrics.containsKey(WALL)) {
+        Host host = ReportJson.read(new JsonObject(json.text()), Host.class);
+        if (host.clockMillis().isPresent()) {
             clock.record(
                     node,
-                    metrics.getLong(WALL),
-                    metrics.getLong(STEADY),
+                    host.clockMillis().orElseThrow(),
+                    host.steadyClockMillis().orElseThrow(),
                     sentMillis + roundTripMillis / 2);
         }
-        if (metrics.containsKey(STORED)) {
+        if (host.storedBytes().isPresent()) {
             disks.put(
                     node,
                     new DiskUsage(
-                            metrics.getLong(STORED),
-                            metrics.getLong(FREE),
-                            metrics.getLong(TOTAL),
-                            metrics.getLong(LOGICAL, metrics.getLong(STORED))));
+                            host.storedBytes().orElseThrow(),
+                            host.diskFreeBytes().orElseThrow(),
+                            host.diskTotalBytes().orElseThrow(),
+                            host.logicalBytes().or(host::storedBytes).orElseThrow()));
         }
-        Optional<WriteFault> fault = faultIn(metrics);
+        Optional<WriteFault> fault =
+                host.diskFull().orElse(false)
+                        ? Optional.of(WriteFault.DISK_FULL)
+                        : host.writeFault().flatMap(WriteFault::labelled);
         others.put(node, fault);
         if (fault.isPresent()) {
             ticker.request();
         }
         answered.add(node);
-    }
-
-    private static Optional<WriteFault> faultIn(JsonObject metrics) {
-        return metrics.getBoolean(FULL, false)
-                ? Optional.of(WriteFault.DISK_FULL)
-                : WriteFault.labelled(metrics.getString(FAULT, ""));
     }
 }

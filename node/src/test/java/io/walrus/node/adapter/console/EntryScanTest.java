@@ -54,7 +54,7 @@ final class EntryScanTest {
 
         List<Long> found =
                 scan.collect().toCompletableFuture().join().stream()
-                        .map(entry -> entry.getLong("offset"))
+                        .map(Browse.Entry::offset)
                         .toList();
 
         query.end();

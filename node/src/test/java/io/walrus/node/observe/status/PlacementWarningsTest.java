@@ -8,7 +8,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.NodeTraits;
 import io.walrus.metadata.OperationsCommand;
 import io.walrus.node.observe.health.FakeNodeStatus;
-import io.walrus.node.task.RebalanceReport;
+import io.walrus.report.RebalanceReport;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
