@@ -17,7 +17,6 @@ import io.walrus.node.adapter.tcp.LocalTransport;
 import io.walrus.node.adapter.tcp.LocalVerticle;
 import io.walrus.node.adapter.tcp.ProtocolVerticle;
 import io.walrus.node.assembly.data.DataPlaneWiring;
-import io.walrus.node.assembly.membership.Polling;
 import io.walrus.node.assembly.membership.RaftMembershipChanges;
 import io.walrus.node.assembly.options.OptionRules;
 import io.walrus.node.observe.WalrusVersion;
@@ -465,8 +464,9 @@ public final class NodeWiring {
     }
 
     private Future<Void> startMembership() {
-        membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane());
-        membership.left().onSuccess(left::tryComplete);
+        membership =
+                new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane(), scheduler);
+        membership.left().thenAccept(left::tryComplete);
         return Future.succeededFuture();
     }
 
@@ -544,8 +544,8 @@ public final class NodeWiring {
         }
         // A handover stores a topic's cursor too, but there may be no node to hand over to.
         Future<Void> cursorsStored = storeCursors();
-        return membership
-                .transferLeadership(millisMax)
+        return Future.fromCompletionStage(
+                        membership.transferLeadership(millisMax), vertx.getOrCreateContext())
                 .eventually(() -> cursorsStored)
                 .otherwiseEmpty();
     }

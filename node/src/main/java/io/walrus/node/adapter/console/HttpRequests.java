@@ -9,8 +9,10 @@ import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.status.NodeHealth;
 import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Stages;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
@@ -175,15 +177,14 @@ final class HttpRequests {
         switch (path) {
             case "/metrics" ->
                     onWorker(() -> reports.metricsPage(task -> onWorker(Executors.callable(task))))
-                            .compose(Future::fromCompletionStage)
+                            .compose(this::onEventLoop)
                             .onComplete(
                                     text -> answer.send("text/plain; version=0.0.4", text),
                                     answer::failed);
             case "/health/live" -> answer.json(200, "{\"live\":true}");
             case "/health/ready" -> health(reports.health(), answer);
             case "/health/caught-up" ->
-                    Future.fromCompletionStage(
-                                    reports.healthOnceCaughtUp(), vertx.getOrCreateContext())
+                    onEventLoop(reports.healthOnceCaughtUp())
                             .onComplete(health -> health(health, answer), answer::failed);
             default -> file(path, answer);
         }
@@ -214,25 +215,24 @@ final class HttpRequests {
             case "topics" -> json(reports::topics, answer);
             case "history" -> json(reports::history, answer);
             case "cursors" ->
-                    Future.fromCompletionStage(reports.cursors())
-                            .onComplete(text -> answer.json(200, text), answer::failed);
+                    Stages.onComplete(
+                            reports.cursors(), text -> answer.json(200, text), answer::failed);
             case "health" ->
-                    Future.fromCompletionStage(
-                                    reports.verdict(viewer::sees), vertx.getOrCreateContext())
+                    onEventLoop(reports.verdict(viewer::sees))
                             .onComplete(text -> answer.json(200, text), answer::failed);
             case "groups" ->
-                    Future.fromCompletionStage(reports.groups())
-                            .onComplete(text -> answer.json(200, text), answer::failed);
+                    Stages.onComplete(
+                            reports.groups(), text -> answer.json(200, text), answer::failed);
             case "kafka-groups" ->
                     onWorker(reports::kafkaGroups)
-                            .compose(Future::fromCompletionStage)
+                            .compose(this::onEventLoop)
                             .onComplete(text -> answer.json(200, text), answer::failed);
             case "events" ->
                     answer.number("after", 0, Long.MAX_VALUE)
                             .ifPresent(after -> json(() -> reports.events(after), answer));
             case "picture" ->
                     onWorker(() -> reports.live(0))
-                            .compose(Future::fromCompletionStage)
+                            .compose(this::onEventLoop)
                             .onComplete(text -> answer.json(200, text), answer::failed);
             case "live" -> live.add(request, answer, viewer::seesAll);
             case "session" -> answer.json(200, viewer.toJson().encode());
@@ -269,6 +269,10 @@ final class HttpRequests {
 
     private void json(Callable<String> report, HttpAnswer answer) {
         onWorker(report).onComplete(text -> answer.json(200, text), answer::failed);
+    }
+
+    private <T> Future<T> onEventLoop(CompletionStage<T> stage) {
+        return Future.fromCompletionStage(stage, vertx.getOrCreateContext());
     }
 
     private <T> Future<T> onWorker(Callable<T> work) {

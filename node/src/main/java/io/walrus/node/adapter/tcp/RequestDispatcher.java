@@ -1,7 +1,6 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Context;
-import io.vertx.core.Future;
 import io.walrus.metadata.TopicKind;
 import io.walrus.node.adapter.verb.ClientRequests;
 import io.walrus.node.adapter.verb.NativeVerbs;
@@ -15,6 +14,7 @@ import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Refusal;
@@ -24,6 +24,7 @@ import io.walrus.protocol.Verb;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -275,31 +276,24 @@ final class RequestDispatcher {
                 report(() -> reports.topics(visible), answer);
             }
             case TXLIST, TXSHOW ->
-                    TransactionListing.answer(command, services.queries(), gate, context)
-                            .onComplete(
-                                    answer::accept,
-                                    failure -> answer.accept(cannotReport(failure)));
+                    Stages.onComplete(
+                            TransactionListing.answer(command, services.queries(), gate, context),
+                            answer::accept,
+                            failure -> answer.accept(cannotReport(failure)));
             case HELLO -> answer.accept(hello());
-            case DRAIN ->
-                    services.membership().drain().onComplete(done -> answer.accept(done.result()));
-            case UNDRAIN ->
-                    services.membership()
-                            .undrain()
-                            .onComplete(done -> answer.accept(done.result()));
+            case DRAIN -> replyWith(services.membership().drain(), answer);
+            case UNDRAIN -> replyWith(services.membership().undrain(), answer);
             case LEAVE ->
-                    services.membership()
-                            .leave(((Command.Leave) command).force())
-                            .onComplete(done -> answer.accept(done.result()));
+                    replyWith(
+                            services.membership().leave(((Command.Leave) command).force()), answer);
             case REMOVE -> {
                 Command.Remove remove = (Command.Remove) command;
-                services.membership()
-                        .remove(remove.node(), remove.force())
-                        .onComplete(done -> answer.accept(done.result()));
+                replyWith(services.membership().remove(remove.node(), remove.force()), answer);
             }
             case UPGRADE ->
-                    services.membership()
-                            .upgrade(((Command.Upgrade) command).level())
-                            .onSuccess(answer::accept);
+                    replyWith(
+                            services.membership().upgrade(((Command.Upgrade) command).level()),
+                            answer);
 
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
 
@@ -331,14 +325,18 @@ final class RequestDispatcher {
     }
 
     private void state(String topic, Consumer<Reply> answer) {
-        Future.fromCompletionStage(plane.partitionCount(ClientRequests.storedName(topic)))
-                .map(
-                        known ->
-                                reports.state(topic)
-                                        .<Reply>map(Reply.Json::new)
-                                        .orElseGet(() -> Reply.Err.unknownTopic(topic)))
-                .otherwise(Refusals::of)
-                .onSuccess(answer::accept);
+        CompletionStage<Reply> state =
+                plane.partitionCount(ClientRequests.storedName(topic))
+                        .thenApply(
+                                known ->
+                                        reports.state(topic)
+                                                .<Reply>map(Reply.Json::new)
+                                                .orElseGet(() -> Reply.Err.unknownTopic(topic)));
+        replyWith(state, answer);
+    }
+
+    private static void replyWith(CompletionStage<Reply> reply, Consumer<Reply> answer) {
+        Stages.onSuccess(reply.exceptionally(Refusals::of), answer);
     }
 
     private Reply introduce(String token) {

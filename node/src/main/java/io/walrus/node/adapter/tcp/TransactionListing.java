@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.vertx.core.Context;
-import io.vertx.core.Future;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.TransactionPages;
 import io.walrus.node.security.access.AccessGate;
@@ -40,7 +39,7 @@ final class TransactionListing {
 
     private TransactionListing() {}
 
-    static Future<Reply> answer(
+    static CompletionStage<Reply> answer(
             Command command, ClusterQuery.Factory queries, AccessGate gate, Context context) {
         Executor worker = task -> context.executeBlocking(Executors.callable(task), false);
         ClusterQuery query = queries.start(worker, new TokenScope(gate));
@@ -51,7 +50,7 @@ final class TransactionListing {
                 report.thenApplyAsync(
                         page -> new Reply.Json(inSnakeCase(query.withProblems(page)).toString()),
                         worker);
-        return Future.fromCompletionStage(reply).onComplete(done -> query.end());
+        return reply.whenComplete((page, failure) -> query.end());
     }
 
     /** The keys of the wire protocol are in snake case, unlike those of the HTTP API. */

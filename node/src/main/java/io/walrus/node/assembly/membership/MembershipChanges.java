@@ -1,7 +1,7 @@
 package io.walrus.node.assembly.membership;
 
-import io.vertx.core.Future;
 import io.walrus.protocol.Reply;
+import java.util.concurrent.CompletionStage;
 
 /**
  * What a client may ask of the node as a member of its cluster.
@@ -12,25 +12,25 @@ import io.walrus.protocol.Reply;
 public interface MembershipChanges {
 
     /** Moves the leadership of all topics to other nodes; this one gets no new ones. */
-    Future<Reply> drain();
+    CompletionStage<Reply> drain();
 
     /** Lets the node lead topics again. */
-    Future<Reply> undrain();
+    CompletionStage<Reply> undrain();
 
     /**
      * Drains the node, leaves the cluster, and stops the node soon after the reply.
      *
      * @param force also if it holds entries that nobody else has
      */
-    Future<Reply> leave(boolean force);
+    CompletionStage<Reply> leave(boolean force);
 
     /**
      * Has the cluster forget another node, which is gone for good; refused while that one is alive.
      *
      * @param force also if it alone held entries
      */
-    Future<Reply> remove(int node, boolean force);
+    CompletionStage<Reply> remove(int node, boolean force);
 
     /** Raises the cluster's feature level, which then admits no member that lacks it. */
-    Future<Reply> upgrade(int level);
+    CompletionStage<Reply> upgrade(int level);
 }

@@ -1,7 +1,6 @@
 package io.walrus.node.assembly.membership;
 
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
+import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
@@ -15,6 +14,9 @@ import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.Reason;
+import io.walrus.node.task.Failures;
+import io.walrus.node.task.Retry;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -40,6 +42,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
     private static final long TRANSFER_MILLIS_MAX = 2_000;
     private static final long DRAIN_MILLIS_MAX = 30_000;
     private static final long LEAVE_AGAIN_MILLIS = 100;
+    private static final long CHECK_MILLIS = 5;
     private static final int LEAVE_TRIES_MAX = 20;
 
     /** Shorter than a client waits for its reply. */
@@ -52,38 +55,48 @@ public final class RaftMembershipChanges implements MembershipChanges {
     private final int nodeId;
     private final RaftMetadata metadata;
     private final DataPlaneWiring plane;
-    private final Promise<Void> left = Promise.promise();
+    private final Scheduler scheduler;
+    private final CompletableFuture<Void> left = new CompletableFuture<>();
 
     public RaftMembershipChanges(
-            Vertx vertx, int nodeId, RaftMetadata metadata, DataPlaneWiring plane) {
+            Vertx vertx,
+            int nodeId,
+            RaftMetadata metadata,
+            DataPlaneWiring plane,
+            Scheduler scheduler) {
         this.vertx = vertx;
         this.nodeId = nodeId;
         this.metadata = metadata;
         this.plane = plane;
+        this.scheduler = scheduler;
     }
 
     /** Completes when the node has left its cluster and should be stopped. */
-    public Future<Void> left() {
-        return left.future();
+    public CompletionStage<Void> left() {
+        return left;
     }
 
     @Override
-    public Future<Reply> drain() {
+    public CompletionStage<Reply> drain() {
         return transferLeadership(DRAIN_MILLIS_MAX)
-                .compose(drained -> plane.leadsNothing() ? done(Reply.ok()) : keptAll())
-                .otherwise(
-                        late ->
-                                Reason.UNFINISHED
-                                        .refusal(
-                                                "draining did not finish within %d s and continues in the background: %s"
-                                                        .formatted(
-                                                                DRAIN_MILLIS_MAX / 1_000,
-                                                                late.getMessage()))
-                                        .reply());
+                .thenCompose(drained -> plane.leadsNothing() ? done(Reply.ok()) : keptAll())
+                .exceptionally(failure -> stillDraining(Failures.causeOf(failure)));
+    }
+
+    private static Reply stillDraining(Throwable late) {
+        String why =
+                late instanceof TimeoutException
+                        ? "Timeout %d (ms) fired".formatted(DRAIN_MILLIS_MAX)
+                        : late.getMessage();
+        return Reason.UNFINISHED
+                .refusal(
+                        "draining did not finish within %d s and continues in the background: %s"
+                                .formatted(DRAIN_MILLIS_MAX / 1_000, why))
+                .reply();
     }
 
     /** What is refused leaves no trace: a node that leads is not held for one that is going. */
-    private Future<Reply> keptAll() {
+    private CompletionStage<Reply> keptAll() {
         return undrainThen(
                 Reason.NO_LIVE_NODE
                         .refusal(
@@ -94,27 +107,29 @@ public final class RaftMembershipChanges implements MembershipChanges {
     }
 
     /** Where no majority agrees in time, the node goes on asking behind the refusal. */
-    private Future<Reply> undrainThen(Reply refusal) {
-        return undrain().map(undrained -> refusal);
+    private CompletionStage<Reply> undrainThen(Reply refusal) {
+        return undrain().thenApply(undrained -> refusal);
     }
 
-    private static Future<Reply> done(Reply reply) {
-        return Future.succeededFuture(reply);
+    private static CompletionStage<Reply> done(Reply reply) {
+        return CompletableFuture.completedStage(reply);
     }
 
     /**
      * Completes when this node leads nothing, neither topics nor the metadata, or nobody else
      * lives; fails when that takes too long, and goes on.
      */
-    public Future<Void> transferLeadership(long millisMax) {
-        return ours(plane.drain())
-                .compose(agreed -> await(this::hasSuccessor, AGREED_MILLIS_MAX))
-                .timeout(AGREED_MILLIS_MAX, TimeUnit.MILLISECONDS)
-                .otherwiseEmpty()
-                .compose(agreed -> ours(plane.transferLeadership()))
-                .compose(given -> transferMetadataLeadership())
-                .compose(given -> ours(plane.transferLeadership()))
-                .timeout(millisMax, TimeUnit.MILLISECONDS);
+    public CompletionStage<Void> transferLeadership(long millisMax) {
+        CompletionStage<Void> agreement =
+                ours(plane.drain())
+                        .thenCompose(agreed -> await(this::hasSuccessor, AGREED_MILLIS_MAX));
+        return within(
+                millisMax,
+                within(AGREED_MILLIS_MAX, agreement)
+                        .exceptionally(late -> null)
+                        .thenCompose(agreed -> ours(plane.transferLeadership()))
+                        .thenCompose(given -> transferMetadataLeadership())
+                        .thenCompose(given -> ours(plane.transferLeadership())));
     }
 
     /**
@@ -127,22 +142,22 @@ public final class RaftMembershipChanges implements MembershipChanges {
                 || !metadata.liveNodes().isEmpty();
     }
 
-    private Future<Void> transferMetadataLeadership() {
+    private CompletionStage<Void> transferMetadataLeadership() {
         RaftStatus status = metadata.status();
         Optional<Integer> next =
                 metadata.liveNodes().stream()
                         .filter(node -> node != nodeId && status.voters().contains(node))
                         .findFirst();
         if (status.leader() != nodeId || next.isEmpty()) {
-            return Future.succeededFuture();
+            return CompletableFuture.completedStage(null);
         }
         return ours(metadata.transferLeadership(next.get()))
-                .compose(
+                .thenCompose(
                         asked ->
                                 await(
                                         () -> !leadsMetadata() && !metadata.liveNodes().isEmpty(),
                                         TRANSFER_MILLIS_MAX))
-                .otherwiseEmpty();
+                .exceptionally(failure -> null);
     }
 
     private boolean leadsMetadata() {
@@ -151,11 +166,10 @@ public final class RaftMembershipChanges implements MembershipChanges {
     }
 
     @Override
-    public Future<Reply> undrain() {
-        return ours(plane.undrain())
-                .timeout(UNDRAIN_MILLIS_MAX, TimeUnit.MILLISECONDS)
-                .map(agreed -> Reply.ok())
-                .otherwise(RaftMembershipChanges::notAgreed);
+    public CompletionStage<Reply> undrain() {
+        return within(UNDRAIN_MILLIS_MAX, plane.undrain())
+                .thenApply(agreed -> Reply.ok())
+                .exceptionally(failure -> notAgreed(Failures.causeOf(failure)));
     }
 
     private static Reply notAgreed(Throwable why) {
@@ -172,7 +186,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
     }
 
     @Override
-    public Future<Reply> leave(boolean force) {
+    public CompletionStage<Reply> leave(boolean force) {
         if (metadata.view().nodes().size() <= 1) {
             return done(
                     new Reply.Err(
@@ -184,63 +198,63 @@ public final class RaftMembershipChanges implements MembershipChanges {
         if (!held.isEmpty()) {
             return done(onlyCopy("it holds the only copy of " + counted(held)));
         }
-        return drain().compose(
-                        drained -> {
-                            if (drained instanceof Reply.Err) {
-                                return undrainThen(drained);
-                            }
-                            return ours(plane.losses().beforeRemoval(nodeId, force))
-                                    .compose(prepared -> settleData(force, isCopied))
-                                    .compose(settled -> leaveUnless(settled, force));
-                        });
+        return drain().thenCompose(drained -> leaveAfter(drained, force, isCopied));
     }
 
-    private Future<Reply> settleData(boolean force, boolean isCopied) {
+    private CompletionStage<Reply> leaveAfter(Reply drained, boolean force, boolean isCopied) {
+        if (drained instanceof Reply.Err) {
+            return undrainThen(drained);
+        }
+        return ours(plane.losses().beforeRemoval(nodeId, force))
+                .thenCompose(prepared -> settleData(force, isCopied))
+                .thenCompose(settled -> leaveUnless(settled, force));
+    }
+
+    private CompletionStage<Reply> settleData(boolean force, boolean isCopied) {
         if (force) {
             return giveUpThoseOf(nodeId, "node " + nodeId + " is drained and has not left");
         }
         return isCopied ? copyToOthers() : done(Reply.ok());
     }
 
-    private Future<Reply> leaveUnless(Reply copied, boolean force) {
+    private CompletionStage<Reply> leaveUnless(Reply copied, boolean force) {
         return copied instanceof Reply.Err
                 ? done(copied)
-                : untilDone(() -> leaveOnce(force), LEAVE_TRIES_MAX).compose(this::leftOr);
+                : untilDone(() -> leaveOnce(force), LEAVE_TRIES_MAX).thenCompose(this::leftOr);
     }
 
     /**
      * If copying takes longer than a request may, the node stays drained and the client asks again.
      */
-    private Future<Reply> copyToOthers() {
-        return ours(plane.copyToOthers())
-                .timeout(COPY_MILLIS_MAX, TimeUnit.MILLISECONDS)
-                .map(copied -> Reply.ok())
-                .otherwise(
-                        late ->
-                                Reason.UNFINISHED
-                                        .refusal(
-                                                "node %d still has to copy %d segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume"
-                                                        .formatted(
-                                                                nodeId,
-                                                                plane.segmentsToCopy(),
-                                                                late instanceof TimeoutException
-                                                                        ? ""
-                                                                        : " ("
-                                                                                + late.getMessage()
-                                                                                + ")"))
-                                        .reply());
+    private CompletionStage<Reply> copyToOthers() {
+        return within(COPY_MILLIS_MAX, plane.copyToOthers())
+                .thenApply(copied -> Reply.ok())
+                .exceptionally(failure -> stillCopying(Failures.causeOf(failure)));
+    }
+
+    private Reply stillCopying(Throwable late) {
+        return Reason.UNFINISHED
+                .refusal(
+                        "node %d still has to copy %d segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume"
+                                .formatted(
+                                        nodeId,
+                                        plane.segmentsToCopy(),
+                                        late instanceof TimeoutException
+                                                ? ""
+                                                : " (" + late.getMessage() + ")"))
+                .reply();
     }
 
     @Override
-    public Future<Reply> upgrade(int level) {
+    public CompletionStage<Reply> upgrade(int level) {
         return ours(Upgrades.upgrade(metadata, level));
     }
 
     @Override
-    public Future<Reply> remove(int node, boolean force) {
+    public CompletionStage<Reply> remove(int node, boolean force) {
         ClusterMetadata view = metadata.view();
         if (node == nodeId || view.node(node).isEmpty()) {
-            return Future.succeededFuture(
+            return CompletableFuture.completedStage(
                     new Reply.Err(
                             ErrorCode.BAD_REQUEST,
                             node == nodeId
@@ -252,10 +266,10 @@ public final class RaftMembershipChanges implements MembershipChanges {
             return done(isAlive(node));
         }
         return ours(plane.losses().beforeRemoval(node, force))
-                .compose(prepared -> untilDone(() -> removeOnce(node, force), LEAVE_TRIES_MAX))
-                .compose(outcome -> ours(metadata.catchUp()).map(seen -> outcome))
-                .map(outcome -> removedOr(node, outcome))
-                .compose(
+                .thenCompose(prepared -> untilDone(() -> removeOnce(node, force), LEAVE_TRIES_MAX))
+                .thenCompose(outcome -> ours(metadata.catchUp()).thenApply(seen -> outcome))
+                .thenApply(outcome -> removedOr(node, outcome))
+                .thenCompose(
                         reply ->
                                 force && reply instanceof Reply.Ok
                                         ? giveUpThoseOf(node, "node " + node + " was removed")
@@ -265,9 +279,9 @@ public final class RaftMembershipChanges implements MembershipChanges {
     /**
      * @param state what the operator needs to know if the loss cannot be recorded
      */
-    private Future<Reply> giveUpThoseOf(int node, String state) {
+    private CompletionStage<Reply> giveUpThoseOf(int node, String state) {
         return ours(plane.losses().giveUpThoseOf(node))
-                .map(
+                .thenApply(
                         reply ->
                                 reply instanceof Reply.Err err
                                         ? new Reply.Err(
@@ -339,14 +353,16 @@ public final class RaftMembershipChanges implements MembershipChanges {
     }
 
     /** The members change one at a time: another change may be under way. */
-    private Future<Outcome> untilDone(Supplier<CompletionStage<Outcome>> change, int triesLeft) {
+    private CompletionStage<Outcome> untilDone(
+            Supplier<CompletionStage<Outcome>> change, int triesLeft) {
         return ours(change.get())
-                .compose(
+                .thenCompose(
                         outcome ->
                                 isWorthAnotherTry(outcome) && triesLeft > 1
-                                        ? vertx.timer(LEAVE_AGAIN_MILLIS)
-                                                .compose(later -> untilDone(change, triesLeft - 1))
-                                        : Future.succeededFuture(outcome));
+                                        ? ours(scheduler.delay(LEAVE_AGAIN_MILLIS))
+                                                .thenCompose(
+                                                        later -> untilDone(change, triesLeft - 1))
+                                        : CompletableFuture.completedStage(outcome));
     }
 
     /** Succeeds if the node has left already, so a client may repeat the request. */
@@ -355,9 +371,9 @@ public final class RaftMembershipChanges implements MembershipChanges {
                 || outcome instanceof Outcome.Refused refused && refused.code().retryable();
     }
 
-    private Future<Reply> leftOr(Outcome outcome) {
+    private CompletionStage<Reply> leftOr(Outcome outcome) {
         if (outcome.isApplied() || metadata.view().node(nodeId).isEmpty()) {
-            vertx.setTimer(LAST_WORD_MILLIS, said -> left.tryComplete());
+            vertx.setTimer(LAST_WORD_MILLIS, said -> left.complete(null));
             return done(Reply.ok());
         }
         return undrainThen(refusalOf(outcome));
@@ -399,18 +415,18 @@ public final class RaftMembershipChanges implements MembershipChanges {
         return segment.state() == SegmentState.OPEN && plane.isEmpty(topic, segment);
     }
 
-    private Future<Void> await(BooleanSupplier condition, long millisMax) {
-        return Polling.until(
-                vertx,
-                millisMax,
-                promise -> {
-                    if (condition.getAsBoolean()) {
-                        promise.tryComplete();
-                    }
-                });
+    private CompletionStage<Void> await(BooleanSupplier condition, long millisMax) {
+        return ours(Retry.every(scheduler, CHECK_MILLIS).await(condition, millisMax));
     }
 
-    private <T> Future<T> ours(CompletionStage<T> stage) {
-        return Future.fromCompletionStage(stage, vertx.getOrCreateContext());
+    /** The time limit must also hold after the node's scheduler has stopped. */
+    private <T> CompletionStage<T> within(long millisMax, CompletionStage<T> stage) {
+        return ours(stage.toCompletableFuture().copy().orTimeout(millisMax, TimeUnit.MILLISECONDS));
+    }
+
+    private <T> CompletionStage<T> ours(CompletionStage<T> stage) {
+        Context context = vertx.getOrCreateContext();
+        return stage.whenCompleteAsync(
+                (value, failure) -> {}, task -> context.runOnContext(turn -> task.run()));
     }
 }

@@ -1,4 +1,4 @@
-package io.walrus.node.assembly.membership;
+package io.walrus.node.assembly;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
