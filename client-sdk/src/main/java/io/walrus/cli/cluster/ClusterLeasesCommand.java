@@ -1,8 +1,8 @@
 package io.walrus.cli.cluster;
 
 import io.vertx.core.json.JsonArray;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
@@ -13,21 +13,13 @@ import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cluster leases}. */
 @CommandLine.Command(
         name = "leases",
-        description = "Show which node holds the write lease for each topic or partition.",
-        mixinStandardHelpOptions = true)
-final class ClusterLeasesCommand implements Runnable {
-
-    @ParentCommand private ClusterCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+        description = "Show which node holds the write lease for each topic or partition.")
+final class ClusterLeasesCommand extends ServerCommand implements Runnable {
 
     @Option(
             names = "--node",
@@ -39,7 +31,7 @@ final class ClusterLeasesCommand implements Runnable {
 
     @Override
     public void run() {
-        ServerConnection connection = group.root().connect(spec.commandLine(), server);
+        ServerConnection connection = connect();
         Map<String, TopicState> states =
                 TopicStates.flatten(TopicStates.byTopic(connection, TopicStates.names(connection)));
         states.putAll(TopicStates.hidden(connection));
@@ -48,7 +40,7 @@ final class ClusterLeasesCommand implements Runnable {
                         .map(one -> new Lease(one.getKey(), one.getValue()))
                         .filter(lease -> node == null || node == lease.leader)
                         .toList();
-        group.root().writeLine(output.format() == OutputFormat.JSON ? json(leases) : table(leases));
+        root().writeLine(output.format() == OutputFormat.JSON ? json(leases) : table(leases));
     }
 
     /** The epoch is null if the server does not report it. */

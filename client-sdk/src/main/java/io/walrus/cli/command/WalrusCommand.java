@@ -207,15 +207,6 @@ public final class WalrusCommand implements Callable<Integer>, AutoCloseable {
         return new Partition(topic(command, partition.group(1)), index).name();
     }
 
-    /** The usage error of a group that was called without one of its commands. */
-    public static CommandLine.ParameterException subcommandMissing(CommandSpec group) {
-        return new CommandLine.ParameterException(
-                group.commandLine(),
-                group.name()
-                        + " requires a subcommand: "
-                        + String.join(", ", group.subcommands().keySet()));
-    }
-
     /** Writes an entry, byte for byte and a newline; the caller flushes. */
     void writeEntry(Buffer payload) {
         writeEntry(payload, Separator.NEWLINE);

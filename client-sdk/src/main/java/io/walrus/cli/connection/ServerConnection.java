@@ -131,11 +131,6 @@ public final class ServerConnection implements AutoCloseable {
         return reply;
     }
 
-    /** The id of the topic that has the name now; 0 if the server does not report it. */
-    long topicId(String topic) {
-        return state(topic).topicId();
-    }
-
     /** Returns the reply to STATE for a topic or a partition. */
     public TopicState state(String name) {
         return report(call(new Command.State(name)), TopicState.class);

@@ -1,8 +1,7 @@
 package io.walrus.cli.cursor;
 
-import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
@@ -10,22 +9,17 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cursor delete TOPIC CURSOR}. */
 @CommandLine.Command(
         name = "delete",
         description = "Delete a named cursor, so that retention no longer waits for it.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Stop the cursor's reader first, because its next commit creates the cursor again."
         })
-final class CursorDeleteCommand implements Runnable {
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+final class CursorDeleteCommand extends ServerCommand implements Runnable {
     @Mixin private CursorName names;
 
     @Option(
@@ -35,17 +29,14 @@ final class CursorDeleteCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
-        Command.Cursor cursor = names.check(command);
+        Command.Cursor cursor = names.check(commandLine());
         String name = cursor.name();
         if (!isConfirmed) {
-            throw new CommandLine.ParameterException(
-                    command,
+            throw usageError(
                     "this permanently deletes cursor %s of %s; add --yes to confirm"
                             .formatted(name, names.topic()));
         }
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        ServerConnection connection = root.connect(command, server);
+        ServerConnection connection = connect();
         TopicPartitions partitions = TopicPartitions.of(connection, cursor.topic());
         if (partitions.names().stream()
                 .noneMatch(
@@ -59,6 +50,6 @@ final class CursorDeleteCommand implements Runnable {
         }
         connection.call(
                 partitions.state().topicId(), new RecordCommand.DeleteCursor(cursor.topic(), name));
-        root.note("OK");
+        root().note("OK");
     }
 }

@@ -2,9 +2,9 @@ package io.walrus.cli.cursor;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicEnd;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
@@ -23,37 +23,27 @@ import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cursor list TOPIC}. */
 @CommandLine.Command(
         name = "list",
-        description = "List a topic's named cursors, and show how far each is behind.",
-        mixinStandardHelpOptions = true)
-final class CursorListCommand implements Runnable {
+        description = "List a topic's named cursors, and show how far each is behind.")
+final class CursorListCommand extends ServerCommand implements Runnable {
 
     private static final String MISSED = "missed";
     private static final String BEHIND = "behind";
     private static final String PARTITION = "partition";
 
-    @ParentCommand private CursorCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
-
-    @Parameters(
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
 
     @Mixin private FormatOption output;
 
     @Override
     public void run() {
-        String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
-        ServerConnection connection = group.root().connect(spec.commandLine(), server);
+        String name = WalrusCommand.topicOrPartition(commandLine(), topic);
+        ServerConnection connection = connect();
         TopicPartitions partitions = TopicPartitions.of(connection, name);
         Map<String, List<JsonObject>> cursors = cursors(connection, partitions);
         if (output.format() == OutputFormat.JSON) {
@@ -63,11 +53,11 @@ final class CursorListCommand implements Runnable {
                             json.put(
                                     cursor,
                                     partitions.isSeveral() ? summed(places) : places.get(0)));
-            group.root().writeLine(json.encode());
+            root().writeLine(json.encode());
         } else if (cursors.isEmpty()) {
-            group.root().note("EMPTY: " + topic + " has no named cursors");
+            root().note("EMPTY: " + topic + " has no named cursors");
         } else {
-            group.root().writeLine(table(cursors, partitions.isSeveral()));
+            root().writeLine(table(cursors, partitions.isSeveral()));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.walrus.cli.cursor;
 
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.protocol.Command;
 import picocli.CommandLine;
@@ -8,10 +9,7 @@ import picocli.CommandLine.Parameters;
 /** The topic and the named cursor that a command is about. */
 final class CursorName {
 
-    @Parameters(
-            index = "0",
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = ServerCommand.TOPIC_OR_PARTITION)
     private String topic;
 
     @Parameters(index = "1", paramLabel = "CURSOR", description = "The name of the cursor.")

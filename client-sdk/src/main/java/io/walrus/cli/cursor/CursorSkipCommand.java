@@ -1,41 +1,29 @@
 package io.walrus.cli.cursor;
 
 import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cursor skip TOPIC [POSITION]}. */
 @CommandLine.Command(
         name = "skip",
         description =
                 "Move a topic's shared cursor forward, past missing entries or to an offset or a time.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "The shared cursor is the one that 'walrus get' advances. It never moves"
                     + " backward, so 'walrus get' will not return the skipped entries."
         })
-final class CursorSkipCommand implements Runnable {
+final class CursorSkipCommand extends ServerCommand implements Runnable {
 
-    @ParentCommand private CursorCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
-
-    @Parameters(
-            index = "0",
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
 
     @Parameters(
@@ -49,10 +37,10 @@ final class CursorSkipCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
+        CommandLine command = commandLine();
         topic = WalrusCommand.topicOrPartition(command, topic);
         PlaceParser word = text == null ? null : PlaceParser.parse(command, "POSITION", text);
-        ServerConnection connection = group.root().connect(command, server);
+        ServerConnection connection = connect();
         TopicPartitions partitions = TopicPartitions.of(connection, topic);
         if (word != null) {
             word.checkAppliesTo(partitions);
@@ -66,16 +54,14 @@ final class CursorSkipCommand implements Runnable {
                                     (Reply.Place)
                                             connection.call(
                                                     topicId, skip(connection, partition, word));
-                            group.root()
-                                    .note(
+                            root().note(
                                             "OK "
                                                     + (partitions.isSeveral()
                                                             ? partition + " "
                                                             : "")
                                                     + new Place(at.segment(), at.offset()));
                             if (state.missingSegments().size() > state.givenUpSegments().size()) {
-                                group.root()
-                                        .note(
+                                root().note(
                                                 "Only the shared cursor has moved. If the missing segments will not return, run 'walrus cluster accept-loss' for the other readers.");
                             }
                         });

@@ -2,10 +2,9 @@ package io.walrus.cli.entry;
 
 import io.walrus.cli.command.OutputOptions;
 import io.walrus.cli.command.PartitionOption;
-import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.EntryQueue;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.Limits;
 import io.walrus.cli.output.EntryLine;
@@ -17,30 +16,20 @@ import io.walrus.protocol.Reply;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus fetch TOPIC SEGMENT OFFSET}, and {@code walrus fetch TOPIC --offset N}. */
 @CommandLine.Command(
         name = "fetch",
         description = "Print the entry at a topic offset, without moving a cursor.",
-        customSynopsis = "walrus fetch [OPTIONS] --offset=N TOPIC",
-        mixinStandardHelpOptions = true)
-public final class FetchCommand implements Runnable {
+        customSynopsis = "walrus fetch [OPTIONS] --offset=N TOPIC")
+public final class FetchCommand extends ServerCommand implements Runnable {
 
-    @ParentCommand private WalrusCommand root;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private OutputOptions output;
     @Mixin private PartitionOption partition;
 
-    @Parameters(
-            index = "0",
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
 
     @Parameters(index = "1", arity = "0..1", paramLabel = "SEGMENT", hidden = true)
@@ -57,11 +46,11 @@ public final class FetchCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
+        CommandLine command = commandLine();
         String name = partition.select(command, topic);
         output.check(command);
         check(command, name);
-        ServerConnection connection = root.connect(command, server);
+        ServerConnection connection = connect();
         if (topicOffset != null || output.needsRecords()) {
             fetchRecord(connection, name);
             return;
@@ -75,9 +64,9 @@ public final class FetchCommand implements Runnable {
         }
         // At a hole, the node returns the next entry.
         if (reply instanceof Reply.Fetched fetched && fetched.nextOffset() <= offset + 1) {
-            output.print(root, fetched.payload());
-            root.flush();
-            root.note("next offset: " + fetched.nextOffset());
+            output.print(root(), fetched.payload());
+            root().flush();
+            root().note("next offset: " + fetched.nextOffset());
         } else {
             noteEmpty(name);
         }
@@ -119,9 +108,9 @@ public final class FetchCommand implements Runnable {
             return;
         }
         output.print(
-                root, EntryLine.of(place, found.get().stored(), TopicPartitions.numberIn(name)));
-        root.flush();
-        root.note("next offset: " + ((topicOffset == null ? offset : topicOffset) + 1));
+                root(), EntryLine.of(place, found.get().stored(), TopicPartitions.numberIn(name)));
+        root().flush();
+        root().note("next offset: " + ((topicOffset == null ? offset : topicOffset) + 1));
     }
 
     private String position() {
@@ -129,6 +118,6 @@ public final class FetchCommand implements Runnable {
     }
 
     private void noteEmpty(String name) {
-        root.note("EMPTY: " + name + " has no entry at " + position());
+        root().note("EMPTY: " + name + " has no entry at " + position());
     }
 }

@@ -3,11 +3,10 @@ package io.walrus.cli.entry;
 import io.walrus.cli.command.OutputOptions;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.PlaceParser;
-import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.EntryQueue;
 import io.walrus.cli.connection.OpenTransaction;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicEnd;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.DurationConverter;
@@ -22,23 +21,19 @@ import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus tail TOPIC}: shows entries and takes none. */
 @CommandLine.Command(
         name = "tail",
         description =
                 "Show a topic's last entries, or read from an offset or a time, without moving a cursor.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "The entries that a partitioned topic already has are shown in the order of their append times."
         })
-public final class TailCommand implements Runnable {
+public final class TailCommand extends ServerCommand implements Runnable {
 
     private static final long LAST = 10;
     private static final int RETRIES_MAX = 5;
@@ -52,15 +47,10 @@ public final class TailCommand implements Runnable {
     private static final int READ_BYTES_MIN = 1 << 10;
     private static final int READ_BYTES_MAX = 256 << 10;
 
-    @ParentCommand private WalrusCommand root;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private OutputOptions output;
     @Mixin private PartitionOption partition;
 
-    @Parameters(
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
 
     @Option(
@@ -99,16 +89,15 @@ public final class TailCommand implements Runnable {
 
     @Override
     public void run() {
-        String name = partition.select(spec.commandLine(), topic);
+        String name = partition.select(commandLine(), topic);
         check();
         String start = topicOffset == null ? from : "offset:" + topicOffset;
-        PlaceParser word =
-                start == null ? null : PlaceParser.parse(spec.commandLine(), "--from", start);
+        PlaceParser word = start == null ? null : PlaceParser.parse(commandLine(), "--from", start);
         if (word != null && word.isEnd() && !isFollowing) {
-            throw usage(
+            throw usageError(
                     "--from " + from + " requires --follow; omit --from to show the last entries");
         }
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        ServerConnection connection = connect();
         // Asked first, so that a missing topic or server is reported at once and not retried.
         TopicPartitions partitions = TopicPartitions.of(connection, name);
         long wanted = word == null || count == null ? Long.MAX_VALUE : count;
@@ -135,23 +124,23 @@ public final class TailCommand implements Runnable {
                         wanted);
             }
         } finally {
-            root.flush();
+            root().flush();
         }
     }
 
     private void check() {
-        output.check(spec.commandLine());
+        output.check(commandLine());
         if (count != null && count < 1) {
-            throw usage("-n must be at least 1, got " + count);
+            throw usageError("-n must be at least 1, got " + count);
         }
         if (untilIdle != null && !isFollowing) {
-            throw usage("--until-idle requires --follow");
+            throw usageError("--until-idle requires --follow");
         }
         if (topicOffset != null && from != null) {
-            throw usage("--offset cannot be combined with --from");
+            throw usageError("--offset cannot be combined with --from");
         }
         Limits.check(
-                spec.commandLine(),
+                commandLine(),
                 "--offset",
                 topicOffset == null ? 0 : topicOffset,
                 0,
@@ -166,7 +155,7 @@ public final class TailCommand implements Runnable {
         Place stable = connection.retry(() -> connection.client().stableEnd(name));
         if (!isFollowing) {
             OpenTransaction.in(connection, name, end.state())
-                    .ifPresent(open -> root.note(open.note()));
+                    .ifPresent(open -> root().note(open.note()));
         }
         return new TopicEnd(stable, end.state());
     }
@@ -231,15 +220,15 @@ public final class TailCommand implements Runnable {
                                                 isFollowing ? FOLLOWING_RETRIES_MAX : RETRIES_MAX));
         reader.missedHandler(
                 missed ->
-                        root.note(
-                                "%,d entries were removed by the topic's retention rule or given up; resuming after them"
-                                        .formatted(missed)));
+                        root().note(
+                                        "%,d entries were removed by the topic's retention rule or given up; resuming after them"
+                                                .formatted(missed)));
         boolean mayIdle = untilIdle != null && start.getEnds().isEmpty();
         long printed = 0;
         try (EntryQueue entries = new EntryQueue(reader)) {
             for (long read = 0; printed < wanted; read++) {
                 if (entries.isEmpty()) {
-                    root.flush();
+                    root().flush();
                 }
                 Optional<Entry> entry = mayIdle ? entries.take(untilIdle) : entries.take();
                 if (entry.isEmpty()) {
@@ -247,7 +236,7 @@ public final class TailCommand implements Runnable {
                 }
                 if (read >= skipped) {
                     output.print(
-                            root,
+                            root(),
                             entry.get(),
                             partitions.showsPartition() || entry.get().partition() > 0);
                     printed++;
@@ -255,9 +244,5 @@ public final class TailCommand implements Runnable {
             }
         }
         return printed;
-    }
-
-    private CommandLine.ParameterException usage(String message) {
-        return new CommandLine.ParameterException(spec.commandLine(), message);
     }
 }

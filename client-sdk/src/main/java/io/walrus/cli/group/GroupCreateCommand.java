@@ -3,8 +3,8 @@ package io.walrus.cli.group;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.Preview;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
@@ -18,21 +18,14 @@ import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus group create TOPIC GROUP}. */
 @CommandLine.Command(
         name = "create",
-        description = "Create a group, or change the settings of an existing one.",
-        mixinStandardHelpOptions = true)
-final class GroupCreateCommand implements Runnable {
+        description = "Create a group, or change the settings of an existing one.")
+final class GroupCreateCommand extends ServerCommand implements Runnable {
 
-    @ParentCommand private GroupsCommand parent;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private ChangeOptions review;
     @Mixin private GroupName group;
 
@@ -68,10 +61,10 @@ final class GroupCreateCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
+        CommandLine command = commandLine();
         group.check(command);
         PlaceParser place = PlaceParser.parse(command, "--from", from == null ? "beginning" : from);
-        ServerConnection connection = parent.root().connect(command, server);
+        ServerConnection connection = connect();
         Map<String, Place> starts = new LinkedHashMap<>();
         String outcome = "OK";
         if (from == null) {
@@ -94,8 +87,8 @@ final class GroupCreateCommand implements Runnable {
             options.setDeadLetters(deadLetters);
         }
         try {
-            if (!review.allows(parent.root(), previews(connection))) {
-                parent.root().writeLine("would create or change " + group);
+            if (!review.allows(root(), previews(connection))) {
+                root().writeLine("would create or change " + group);
                 return;
             }
             starts.forEach(
@@ -106,9 +99,9 @@ final class GroupCreateCommand implements Runnable {
                                             .group(partition, group.name())
                                             .create(options.setStart(start))));
         } catch (IllegalArgumentException illegal) {
-            throw new CommandLine.ParameterException(command, illegal.getMessage());
+            throw usageError(illegal.getMessage());
         }
-        parent.root().note(outcome);
+        root().note(outcome);
     }
 
     /** Only new settings for an existing group can end a guarantee. */

@@ -2,9 +2,9 @@ package io.walrus.cli.group;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.FormatOption;
@@ -25,24 +25,16 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus group list [TOPIC]}. */
 @CommandLine.Command(
         name = "list",
-        description = "List groups with their backlogs, and Kafka consumer groups with their lag.",
-        mixinStandardHelpOptions = true)
-final class GroupListCommand implements Runnable {
+        description = "List groups with their backlogs, and Kafka consumer groups with their lag.")
+final class GroupListCommand extends ServerCommand implements Runnable {
 
     private static final Set<ErrorCode> OMITTED =
             Set.of(ErrorCode.NO_TOPIC, ErrorCode.NO_GROUP, ErrorCode.FORBIDDEN);
-
-    @ParentCommand private GroupsCommand parent;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
 
     @Parameters(
             arity = "0..1",
@@ -55,9 +47,8 @@ final class GroupListCommand implements Runnable {
 
     @Override
     public void run() {
-        String one =
-                topic == null ? null : WalrusCommand.topicOrPartition(spec.commandLine(), topic);
-        ServerConnection connection = parent.root().connect(spec.commandLine(), server);
+        String one = topic == null ? null : WalrusCommand.topicOrPartition(commandLine(), topic);
+        ServerConnection connection = connect();
         List<String> topics = one == null ? TopicStates.names(connection) : List.of(one);
         JsonArray groups = groupsOf(connection, topics);
         List<KafkaGroups> kafka =
@@ -66,18 +57,16 @@ final class GroupListCommand implements Runnable {
                         .toList();
         if (output.format() == OutputFormat.JSON) {
             kafka.forEach(found -> groups.addAll(found.json()));
-            parent.root().writeLine(groups.encode());
+            root().writeLine(groups.encode());
         } else if (groups.isEmpty() && kafka.isEmpty()) {
-            parent.root()
-                    .note(
+            root().note(
                             one == null
                                     ? "EMPTY: no groups; create one with 'walrus group create TOPIC GROUP'"
                                     : "EMPTY: " + topic + " has no groups");
         } else if (groups.isEmpty()) {
-            parent.root().writeLine(KafkaGroups.table(kafka, one == null));
+            root().writeLine(KafkaGroups.table(kafka, one == null));
         } else {
-            parent.root()
-                    .writeLine(
+            root().writeLine(
                             table(groups, one == null)
                                     + (kafka.isEmpty()
                                             ? ""
@@ -116,8 +105,7 @@ final class GroupListCommand implements Runnable {
                     } else if (topic != null) {
                         throw ServerConnection.refused(err);
                     } else if (!OMITTED.contains(err.code())) {
-                        parent.root()
-                                .note(
+                        root().note(
                                         "warning: a group of %s is missing from this output: %s"
                                                 .formatted(question.topic(), err.message()));
                     }
@@ -128,7 +116,7 @@ final class GroupListCommand implements Runnable {
         List<TopicPartitions> partitions = new ArrayList<>();
         TopicStates.of(connection, topics)
                 .forEach((name, state) -> partitions.add(new TopicPartitions(name, state)));
-        return KafkaGroups.of(connection, partitions, parent.root()::note);
+        return KafkaGroups.of(connection, partitions, root()::note);
     }
 
     private static String table(JsonArray replies, boolean showsTopic) {

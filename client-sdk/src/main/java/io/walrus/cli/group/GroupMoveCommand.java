@@ -1,9 +1,8 @@
 package io.walrus.cli.group;
 
 import io.walrus.cli.command.PlaceParser;
-import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.client.Place;
@@ -13,24 +12,19 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus group move TOPIC GROUP POSITION}. */
 @CommandLine.Command(
         name = "move",
         aliases = "seek",
         description = "Move a group to an offset or a time, to replay or skip entries.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Entries before that position count as done, even if a worker has not finished them. All later entries are delivered as if they were new. Workers may keep running."
         })
-final class GroupMoveCommand implements Runnable {
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+final class GroupMoveCommand extends ServerCommand implements Runnable {
     @Mixin private GroupName group;
 
     @Parameters(
@@ -57,23 +51,21 @@ final class GroupMoveCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
+        CommandLine command = commandLine();
         group.check(command);
         PlaceParser place = PlaceParser.parseUnambiguous(command, "POSITION", text);
         if (!isConfirmed && !isTrial) {
-            throw new CommandLine.ParameterException(
-                    command,
+            throw usageError(
                     "this discards the progress of %s; add --yes to confirm, or --dry-run to see the positions"
                             .formatted(group));
         }
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        ServerConnection connection = root.connect(command, server);
+        ServerConnection connection = connect();
         for (Step step : plan(connection, place)) {
             String what =
                     "group %s of %s from %s to %s"
                             .formatted(group.name(), step.partition(), step.from(), step.to());
             if (isTrial) {
-                root.writeLine("would move " + what);
+                root().writeLine("would move " + what);
             } else {
                 connection.call(
                         step.topicId(),
@@ -82,7 +74,7 @@ final class GroupMoveCommand implements Runnable {
                                 group.name(),
                                 step.to().segment(),
                                 step.to().offset()));
-                root.note("OK: moved " + what);
+                root().note("OK: moved " + what);
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.walrus.cli.group;
 
 import io.walrus.cli.command.PartitionOption;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.client.TopicGroup;
@@ -11,10 +12,7 @@ import picocli.CommandLine.Parameters;
 /** The topic and the group that a command is about. */
 final class GroupName {
 
-    @Parameters(
-            index = "0",
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = ServerCommand.TOPIC_OR_PARTITION)
     private String topic;
 
     @Parameters(index = "1", paramLabel = "GROUP", description = "The name of the group.")

@@ -2,9 +2,9 @@ package io.walrus.cli.retention;
 
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Retention;
@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus cluster retention}. */
 @CommandLine.Command(
@@ -22,22 +20,19 @@ import picocli.CommandLine.Spec;
         description = {
             "Show or set the default retention rule.",
             "To override it for one topic, use 'walrus topic retention'."
-        },
-        mixinStandardHelpOptions = true)
-public final class ClusterRetentionCommand implements Runnable {
+        })
+public final class ClusterRetentionCommand extends ServerCommand implements Runnable {
 
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private ChangeOptions review;
     @Mixin private KeepOptions keep;
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        boolean isGiven = keep.check(spec);
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        WalrusCommand root = root();
+        boolean isGiven = keep.check(spec());
+        ServerConnection connection = connect();
         Retention current = RetentionText.clusterRule(connection);
-        Retention rule = isGiven ? keep.rule(spec.commandLine(), current) : current;
+        Retention rule = isGiven ? keep.rule(commandLine(), current) : current;
         String kept = "topics without a rule of their own keep " + RetentionText.kept(rule);
         if (!isGiven && !review.isDryRun()) {
             root.writeLine(kept);

@@ -2,9 +2,9 @@ package io.walrus.cli.retention;
 
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Retention;
@@ -12,11 +12,8 @@ import io.walrus.report.TopicState;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus topic retention TOPIC}. */
 @CommandLine.Command(
@@ -24,12 +21,9 @@ import picocli.CommandLine.Spec;
         description = {
             "Show or set a topic's retention rule.",
             "Entries beyond the limits are permanently removed, one whole segment at a time."
-        },
-        mixinStandardHelpOptions = true)
-public final class TopicRetentionCommand implements Runnable {
+        })
+public final class TopicRetentionCommand extends ServerCommand implements Runnable {
 
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private ChangeOptions review;
     @Mixin private KeepOptions keep;
 
@@ -44,21 +38,20 @@ public final class TopicRetentionCommand implements Runnable {
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
-        boolean isGiven = keep.check(spec);
+        WalrusCommand root = root();
+        String name = WalrusCommand.topic(commandLine(), topic);
+        boolean isGiven = keep.check(spec());
         if (asCluster && isGiven) {
-            throw new ParameterException(
-                    spec.commandLine(), "--as-cluster cannot be combined with the --keep options");
+            throw usageError("--as-cluster cannot be combined with the --keep options");
         }
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        ServerConnection connection = connect();
         TopicPartitions partitions = TopicPartitions.of(connection, name);
         if (isGiven) {
             set(
                     root,
                     connection,
                     partitions,
-                    Optional.of(keep.rule(spec.commandLine(), connection, partitions)));
+                    Optional.of(keep.rule(commandLine(), connection, partitions)));
         } else if (asCluster) {
             set(root, connection, partitions, asCluster(root, connection, partitions));
         } else if (review.isDryRun()) {

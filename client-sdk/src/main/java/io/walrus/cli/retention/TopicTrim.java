@@ -4,10 +4,10 @@ import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.Preview;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.OpenTransaction;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
@@ -22,19 +22,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 
 /** The arguments and the work that {@code topic trim} and {@code topic purge} share. */
 final class TopicTrim {
     @Mixin private PartitionOption partition;
 
-    @Parameters(
-            index = "0",
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = ServerCommand.TOPIC_OR_PARTITION)
     private String topic;
 
     @Mixin private ChangeOptions review;
@@ -51,22 +46,16 @@ final class TopicTrim {
     /**
      * @param removed describes the removed entries, given the name of the topic
      */
-    void run(
-            CommandSpec spec,
-            ServerOptions server,
-            PlaceParser place,
-            UnaryOperator<String> removed) {
-        CommandLine command = spec.commandLine();
-        String name = partition.select(command, topic);
-        WalrusCommand root = WalrusCommand.rootOf(spec);
+    void run(ServerCommand command, PlaceParser place, UnaryOperator<String> removed) {
+        String name = partition.select(command.commandLine(), topic);
+        WalrusCommand root = command.root();
         if (!review.isConfirmed() && !review.isDryRun() && !review.asks(root)) {
-            throw new CommandLine.ParameterException(
-                    command,
+            throw command.usageError(
                     "this permanently removes %s; add --yes to confirm, or --dry-run to count them"
                             .formatted(removed.apply(name)));
         }
 
-        ServerConnection connection = root.connect(command, server);
+        ServerConnection connection = command.connect();
         List<Cut> cuts = plan(root, connection, TopicPartitions.of(connection, name), place);
         List<Cut> needed = cuts.stream().filter(Cut::isNeeded).toList();
         if (!needed.isEmpty()) {

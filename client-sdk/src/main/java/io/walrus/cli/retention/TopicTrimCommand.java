@@ -1,27 +1,22 @@
 package io.walrus.cli.retention;
 
 import io.walrus.cli.command.PlaceParser;
-import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.command.ServerCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus topic trim TOPIC POSITION}. */
 @CommandLine.Command(
         name = "trim",
         description = "Permanently remove the entries of a topic that precede an offset or a time.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Entries are removed even if a cursor or a group has not read them. The remaining entries keep their offsets.",
             "A script must pass --yes or --dry-run."
         })
-public final class TopicTrimCommand implements Runnable {
+public final class TopicTrimCommand extends ServerCommand implements Runnable {
 
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private TopicTrim trim;
 
     @Parameters(
@@ -33,9 +28,8 @@ public final class TopicTrimCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
 
-        PlaceParser place = PlaceParser.parseUnambiguous(command, "POSITION", text);
-        trim.run(spec, server, place, name -> "the entries of %s before %s".formatted(name, text));
+        PlaceParser place = PlaceParser.parseUnambiguous(commandLine(), "POSITION", text);
+        trim.run(this, place, name -> "the entries of %s before %s".formatted(name, text));
     }
 }

@@ -1,8 +1,8 @@
 package io.walrus.cli.topic;
 
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicEnd;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
@@ -13,30 +13,21 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus stat}: a line a second, counted from what readers would find. */
 @CommandLine.Command(
         name = "stat",
         description = "Show the append rate once per second, until you press Ctrl-C.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Only entries that are visible to readers are counted. Each"
                     + " sample sends two small requests per partition."
         })
-public final class StatCommand implements Runnable {
+public final class StatCommand extends ServerCommand implements Runnable {
 
     private final LongSupplier nanoClock;
-
-    @ParentCommand private WalrusCommand root;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
 
     @Parameters(
             paramLabel = "TOPIC",
@@ -62,28 +53,26 @@ public final class StatCommand implements Runnable {
     @Override
     public void run() {
         check();
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        ServerConnection connection = connect();
         StatSample before = sample(connection);
-        root.writeLine(StatSample.HEADING);
+        root().writeLine(StatSample.HEADING);
         for (long line = 0; count == null || line < count; line++) {
             connection.pause(every.toMillis());
             StatSample now = sample(connection);
-            root.writeLine(now.rowAfter(before));
+            root().writeLine(now.rowAfter(before));
             before = now;
         }
     }
 
     private void check() {
         if (count != null && count < 1) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(), "-n must be at least 1, got " + count);
+            throw usageError("-n must be at least 1, got " + count);
         }
         if (every.isZero()) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(), "--every must be greater than 0");
+            throw usageError("--every must be greater than 0");
         }
         for (String topic : topics == null ? List.<String>of() : topics) {
-            WalrusCommand.topicOrPartition(spec.commandLine(), topic);
+            WalrusCommand.topicOrPartition(commandLine(), topic);
         }
     }
 

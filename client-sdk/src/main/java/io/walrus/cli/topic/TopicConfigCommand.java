@@ -2,9 +2,9 @@ package io.walrus.cli.topic;
 
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.TextTable;
 import io.walrus.cli.retention.KeepOptions;
@@ -19,9 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus topic config TOPIC}. */
 @CommandLine.Command(
@@ -29,14 +27,11 @@ import picocli.CommandLine.Spec;
         description = {
             "Show or set how a topic is compressed and compacted.",
             "Records that compaction removes cannot be recovered."
-        },
-        mixinStandardHelpOptions = true)
+        })
 // Picocli sets the fields.
 @SuppressWarnings("NullAway.Init")
-final class TopicConfigCommand implements Runnable {
+final class TopicConfigCommand extends ServerCommand implements Runnable {
 
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private ChangeOptions review;
     @Mixin private StorageOptions storage;
 
@@ -45,10 +40,10 @@ final class TopicConfigCommand implements Runnable {
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
-        Map<String, String> settings = storage.settings(spec.commandLine());
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        WalrusCommand root = root();
+        String name = WalrusCommand.topic(commandLine(), topic);
+        Map<String, String> settings = storage.settings(commandLine());
+        ServerConnection connection = connect();
         if (settings.isEmpty()) {
             show(root, connection, name);
             return;

@@ -2,9 +2,9 @@ package io.walrus.cli.topic;
 
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.Limits;
@@ -26,11 +26,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus topic create TOPIC…}. */
 @CommandLine.Command(
@@ -38,13 +35,9 @@ import picocli.CommandLine.Spec;
         description = {
             "Create topics unless they already exist.",
             "The options also change an existing topic, with a warning about what it will lose."
-        },
-        mixinStandardHelpOptions = true)
-final class TopicCreateCommand implements Runnable {
+        })
+final class TopicCreateCommand extends ServerCommand implements Runnable {
 
-    @ParentCommand private TopicCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private ChangeOptions review;
 
     @Parameters(
@@ -76,9 +69,8 @@ final class TopicCreateCommand implements Runnable {
 
     @Override
     public void run() {
-        CommandLine command = spec.commandLine();
-        WalrusCommand root = group.root();
-        boolean hasRule = keep.check(spec);
+        CommandLine command = commandLine();
+        boolean hasRule = keep.check(spec());
         Map<String, String> settings = storage.settings(command);
         Limits.check(
                 command,
@@ -90,7 +82,7 @@ final class TopicCreateCommand implements Runnable {
         List<String> names =
                 topics.stream().map(topic -> WalrusCommand.topic(command, topic)).toList();
         names.forEach(this::replicasOf);
-        ServerConnection connection = root.connect(command, server);
+        ServerConnection connection = connect();
         boolean hasOptions =
                 hasRule || !settings.isEmpty() || replicas != null || partitions != null;
         Map<String, TopicState> existing =
@@ -114,15 +106,15 @@ final class TopicCreateCommand implements Runnable {
                         .filter(Preview::changes)
                         .toList();
         ChangeOptions.warn(
-                root,
+                root(),
                 previews.stream()
                         .map(
                                 one ->
                                         one.topic()
                                                 + " already exists, so these options change its settings"));
-        if (review.allows(root, previews)) {
+        if (review.allows(root(), previews)) {
             plans.forEach(plan -> apply(connection, plan, existing.get(plan.topic())));
-            root.note("OK");
+            root().note("OK");
         }
     }
 
@@ -135,8 +127,7 @@ final class TopicCreateCommand implements Runnable {
         requests.addAll(replicasOf(name));
         if (hasRule) {
             Retention inherited = RetentionText.clusterRule(connection);
-            requests.add(
-                    new Command.Keep(name, Optional.of(keep.rule(spec.commandLine(), inherited))));
+            requests.add(new Command.Keep(name, Optional.of(keep.rule(commandLine(), inherited))));
         }
         // After the rule, which decides whether a compacted topic also deletes.
         if (!settings.isEmpty()) {
@@ -161,9 +152,9 @@ final class TopicCreateCommand implements Runnable {
                     Optional.of(
                             storage.stopsCompacting()
                                     ? keep.rule(
-                                            spec.commandLine(),
+                                            commandLine(),
                                             RetentionText.ruleIn(topic.state().retention()))
-                                    : keep.rule(spec.commandLine(), connection, topic));
+                                    : keep.rule(commandLine(), connection, topic));
         }
         var requests = new ArrayList<>(replicasOf(name));
         requests.addAll(storage.changes(connection, topic, settings, rule));
@@ -184,17 +175,16 @@ final class TopicCreateCommand implements Runnable {
     private List<Command> replicasOf(String name) {
         return replicas == null
                 ? List.of()
-                : List.of(ReplicasNumber.forTopic(spec.commandLine(), name, replicas));
+                : List.of(ReplicasNumber.forTopic(commandLine(), name, replicas));
     }
 
     private void print(Plan plan) {
-        WalrusCommand root = group.root();
         if (plan.preview().filter(Preview::changes).isPresent()) {
-            root.writeLine("would change " + plan.topic());
-            ChangeOptions.print(root, plan.preview().get());
+            root().writeLine("would change " + plan.topic());
+            ChangeOptions.print(root(), plan.preview().get());
         } else {
             boolean isNew = plan.preview().isEmpty() && !plan.requests().isEmpty();
-            root.writeLine((isNew ? "would create " : "would not change ") + plan.topic());
+            root().writeLine((isNew ? "would create " : "would not change ") + plan.topic());
         }
     }
 
@@ -206,9 +196,9 @@ final class TopicCreateCommand implements Runnable {
         }
         if (rule.isPresent() && plan.preview().filter(Preview::changes).isPresent()) {
             int count = state == null ? 1 : new TopicPartitions(plan.topic(), state).count();
-            group.root().note(RetentionText.result(plan.preview().get(), rule.get(), true, count));
+            root().note(RetentionText.result(plan.preview().get(), rule.get(), true, count));
         }
-        storage.warn(group.root(), connection, plan.topic(), state != null && state.isCompacted());
+        storage.warn(root(), connection, plan.topic(), state != null && state.isCompacted());
     }
 
     /** More partitions change where keys go, so that must not happen as a side effect. */

@@ -1,7 +1,7 @@
 package io.walrus.cli.topic;
 
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
@@ -16,23 +16,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus topic list}. */
 @CommandLine.Command(
         name = "list",
         description =
-                "List all topics with their leaders and entry counts, and their sizes once any is compressed.",
-        mixinStandardHelpOptions = true)
-final class TopicListCommand implements Runnable {
-
-    @ParentCommand private TopicCommand group;
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+                "List all topics with their leaders and entry counts, and their sizes once any is compressed.")
+final class TopicListCommand extends ServerCommand implements Runnable {
 
     @Option(
             names = {"-o", "--output", "--format"},
@@ -46,18 +37,17 @@ final class TopicListCommand implements Runnable {
 
     @Override
     public void run() {
-        ServerConnection connection = group.root().connect(spec.commandLine(), server);
+        ServerConnection connection = connect();
         Reply.Json reply = (Reply.Json) connection.call(new Command.Topics());
         if (format == OutputFormat.JSON && !isNamesOnly) {
-            group.root().writeLine(reply.text());
+            root().writeLine(reply.text());
             return;
         }
         List<String> names = TopicStates.names(reply);
         if (names.isEmpty()) {
-            group.root().note("EMPTY: no topics; create one with 'walrus topic create TOPIC'");
+            root().note("EMPTY: no topics; create one with 'walrus topic create TOPIC'");
         } else {
-            group.root()
-                    .writeLine(isNamesOnly ? String.join("\n", names) : table(connection, names));
+            root().writeLine(isNamesOnly ? String.join("\n", names) : table(connection, names));
         }
     }
 

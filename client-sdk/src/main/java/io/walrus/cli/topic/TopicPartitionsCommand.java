@@ -3,9 +3,9 @@ package io.walrus.cli.topic;
 import io.vertx.core.json.JsonArray;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.Limits;
@@ -24,25 +24,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus topic partitions TOPIC [N]}. */
 @CommandLine.Command(
         name = "partitions",
         description =
                 "Show a topic's partitions with their leaders and offsets, or add partitions.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Partitions cannot be removed. Adding some moves no entries, but changes the partition of most keys,"
                     + " so a key's new entries may be read before its older ones."
         })
-final class TopicPartitionsCommand implements Runnable {
+final class TopicPartitionsCommand extends ServerCommand implements Runnable {
 
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
     @Mixin private ChangeOptions review;
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
@@ -59,10 +54,10 @@ final class TopicPartitionsCommand implements Runnable {
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        String name = WalrusCommand.topic(spec.commandLine(), topic);
-        Limits.check(spec.commandLine(), "N", count == null ? 1 : count, 1, Partition.COUNT_MAX);
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        WalrusCommand root = root();
+        String name = WalrusCommand.topic(commandLine(), topic);
+        Limits.check(commandLine(), "N", count == null ? 1 : count, 1, Partition.COUNT_MAX);
+        ServerConnection connection = connect();
         TopicPartitions partitions = TopicPartitions.of(connection, name);
         if (count == null) {
             List<Row> rows = describe(connection, partitions);

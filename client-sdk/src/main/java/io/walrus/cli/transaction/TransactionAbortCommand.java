@@ -5,11 +5,9 @@ import static io.walrus.cli.transaction.TransactionReplies.idOf;
 import static io.walrus.cli.transaction.TransactionReplies.requireComplete;
 
 import io.vertx.core.json.JsonObject;
-import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.Confirmation;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
@@ -21,23 +19,18 @@ import java.util.Comparator;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus transaction abort TRANSACTION}. */
 @CommandLine.Command(
         name = "abort",
         description = "Abort an open transaction, to release the readers that it holds back.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Its changes are discarded, and its producer's commit fails. A Flink job loses the records of a transaction that belongs to a completed checkpoint."
         })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
-final class TransactionAbortCommand implements Runnable {
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+final class TransactionAbortCommand extends ServerCommand implements Runnable {
     @Mixin private FormatOption output;
     @Mixin private TransactionName name;
 
@@ -46,23 +39,27 @@ final class TransactionAbortCommand implements Runnable {
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        TransactionCommand.Show request = name.request(spec.commandLine());
-        ServerConnection connection = root.connect(spec.commandLine(), server);
+        TransactionCommand.Show request = name.request(commandLine());
+        ServerConnection connection = connect();
         Transaction found =
                 latestIn(ReportJson.read(ask(connection, request), TransactionList.class));
         long number = found.number();
         String subject = "transaction %d of %s".formatted(number, idOf(found));
         if (found.state().equals("open")) {
-            confirm(root, subject);
+            if (!isConfirmed) {
+                confirm(
+                        "abort " + subject,
+                        "discards all changes of " + subject,
+                        "nothing was aborted");
+            }
         }
         // The number protects a later transaction that the producer has begun meanwhile.
         JsonObject reply = ask(connection, new TransactionCommand.Abort(number));
         if (output.format() == OutputFormat.JSON) {
-            root.writeLine(reply.put("number", number).encode());
+            root().writeLine(reply.put("number", number).encode());
         }
         switch (reply.getString("state")) {
-            case "aborting" -> root.note("Aborted " + subject + ".");
+            case "aborting" -> root().note("Aborted " + subject + ".");
             case "committing" ->
                     throw new CliFailure(
                             ExitCode.REFUSED,
@@ -85,20 +82,5 @@ final class TransactionAbortCommand implements Runnable {
             requireComplete(report);
         }
         return latest.orElseThrow(name::notFound);
-    }
-
-    private void confirm(WalrusCommand root, String subject) {
-        if (isConfirmed) {
-            return;
-        }
-        if (!root.streams().inIsTerminal()) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(), "nothing was changed; add --yes to abort " + subject);
-        }
-        if (!Confirmation.isGiven(
-                root.streams(),
-                "This discards all changes of " + subject + " and cannot be undone.")) {
-            throw new CliFailure(ExitCode.REFUSED, "nothing was aborted");
-        }
     }
 }

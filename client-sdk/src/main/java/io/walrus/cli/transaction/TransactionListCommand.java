@@ -7,8 +7,8 @@ import static io.walrus.cli.transaction.TransactionReplies.idOf;
 import static io.walrus.cli.transaction.TransactionReplies.requireComplete;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
@@ -19,29 +19,23 @@ import io.walrus.report.TransactionList.Transaction;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus transaction list}. */
 @CommandLine.Command(
         name = "list",
         description = "List the unfinished transactions, oldest first.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "If a coordinator does not answer, the transactions of the others are listed, and the exit code is 1."
         })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
-final class TransactionListCommand implements Runnable {
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+final class TransactionListCommand extends ServerCommand implements Runnable {
     @Mixin private FormatOption output;
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        JsonObject json =
-                ask(root.connect(spec.commandLine(), server), new TransactionCommand.ListAll());
+        WalrusCommand root = root();
+        JsonObject json = ask(connect(), new TransactionCommand.ListAll());
         TransactionList report = ReportJson.read(json, TransactionList.class);
         List<Transaction> all = report.transactions();
         if (output.format() == OutputFormat.JSON) {

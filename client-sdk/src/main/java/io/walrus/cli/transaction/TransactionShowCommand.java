@@ -7,8 +7,7 @@ import static io.walrus.cli.transaction.TransactionReplies.idOf;
 import static io.walrus.cli.transaction.TransactionReplies.requireComplete;
 
 import io.vertx.core.json.JsonObject;
-import io.walrus.cli.command.WalrusCommand;
-import io.walrus.cli.connection.ServerOptions;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.output.EntryField;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
@@ -21,37 +20,31 @@ import java.time.Instant;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus transaction show TRANSACTION}. */
 @CommandLine.Command(
         name = "show",
         description = "Show what a transaction changes, and which readers it holds back.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "A reader cannot pass the offset under STOPS AT until the transaction ends. A Kafka group stops there only if it uses read_committed."
         })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
-final class TransactionShowCommand implements Runnable {
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
+final class TransactionShowCommand extends ServerCommand implements Runnable {
     @Mixin private FormatOption output;
     @Mixin private TransactionName name;
 
     @Override
     public void run() {
-        WalrusCommand root = WalrusCommand.rootOf(spec);
-        TransactionCommand.Show request = name.request(spec.commandLine());
-        JsonObject json = ask(root.connect(spec.commandLine(), server), request);
+        TransactionCommand.Show request = name.request(commandLine());
+        JsonObject json = ask(connect(), request);
         TransactionList report = ReportJson.read(json, TransactionList.class);
         List<String> found =
                 report.transactions().stream().map(TransactionShowCommand::describe).toList();
         if (output.format() == OutputFormat.JSON) {
-            root.writeLine(json.encode());
+            root().writeLine(json.encode());
         } else if (!found.isEmpty()) {
-            root.writeLine(String.join("\n\n", found));
+            root().writeLine(String.join("\n\n", found));
         }
         requireComplete(report);
         if (found.isEmpty()) {

@@ -1,11 +1,11 @@
 package io.walrus.cli.transfer;
 
 import io.walrus.cli.command.PlaceParser;
+import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.EntryQueue;
 import io.walrus.cli.connection.OpenTransaction;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
@@ -34,17 +34,13 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.GZIPOutputStream;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code walrus topic export TOPIC FILE}: a topic as lines of JSON. */
 @CommandLine.Command(
         name = "export",
         description = "Export a topic's entries to a file, with their keys, headers and times.",
-        mixinStandardHelpOptions = true,
         footer = {
             "",
             "Each entry is written as one line of JSON:",
@@ -56,7 +52,7 @@ import picocli.CommandLine.Spec;
                     + " export resumes after the last one. Run the same command again to"
                     + " finish an interrupted export or to add new entries."
         })
-public final class TopicExportCommand implements Runnable {
+public final class TopicExportCommand extends ServerCommand implements Runnable {
 
     private static final String STANDARD_OUTPUT = "-";
     private static final int READ_BYTES_MAX = 1 << 20;
@@ -64,13 +60,7 @@ public final class TopicExportCommand implements Runnable {
     /** How often the end of a compacted partition may be moved. */
     private static final int EXTENSIONS_MAX = 100;
 
-    @Spec private CommandSpec spec;
-    @Mixin private ServerOptions server;
-
-    @Parameters(
-            index = "0",
-            paramLabel = "TOPIC",
-            description = "The name of the topic, or one of its partitions, as in orders@2.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
 
     @Parameters(
@@ -104,13 +94,12 @@ public final class TopicExportCommand implements Runnable {
 
     @Override
     public void run() {
-        String name = WalrusCommand.topicOrPartition(spec.commandLine(), topic);
+        String name = WalrusCommand.topicOrPartition(commandLine(), topic);
         if (!file.equals(STANDARD_OUTPUT)) {
-            file = root().file(spec.commandLine(), file).toString();
+            file = root().file(commandLine(), file).toString();
         }
-        PlaceParser start =
-                from == null ? null : PlaceParser.parse(spec.commandLine(), "--from", from);
-        ServerConnection connection = root().connect(spec.commandLine(), server);
+        PlaceParser start = from == null ? null : PlaceParser.parse(commandLine(), "--from", from);
+        ServerConnection connection = connect();
         TopicPartitions partitions = TopicPartitions.of(connection, name);
         if (start != null) {
             start.checkAppliesTo(partitions);
@@ -399,9 +388,5 @@ public final class TopicExportCommand implements Runnable {
                                     .formatted(range.start(), subject));
         }
         return count;
-    }
-
-    private WalrusCommand root() {
-        return WalrusCommand.rootOf(spec);
     }
 }
