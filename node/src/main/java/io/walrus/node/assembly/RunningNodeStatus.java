@@ -349,7 +349,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     @Override
     public CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata topic) {
         return wiring.dataPlane()
-                .map(plane -> plane.namedCursors(topic).toCompletionStage())
+                .map(plane -> plane.namedCursors(topic))
                 .orElseGet(() -> NodeStatus.super.namedCursors(topic));
     }
 

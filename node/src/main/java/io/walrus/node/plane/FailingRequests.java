@@ -1,11 +1,8 @@
 package io.walrus.node.plane;
 
-import io.vertx.core.Future;
 import io.walrus.node.operation.append.AppendListener;
 import io.walrus.node.operation.append.AppendResult;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.TopicFailure;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -13,8 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Notices requests that keep failing through no fault of the client, so that the health check
@@ -66,25 +63,21 @@ public final class FailingRequests {
         };
     }
 
-    /** Likewise for any other request. The time that a long poll may wait does not count. */
-    public Consumer<Reply> watch(Command.OnTopic command, Consumer<Reply> answer) {
-        long dueNanos =
-                clockNanos.getAsLong() + TimeUnit.MILLISECONDS.toNanos(command.waitMillis());
-        return reply -> {
-            if (reply instanceof Reply.Err err) {
-                failed(command.topic(), command.verb().name(), dueNanos, err.code(), err.message());
-            } else {
-                succeeded(command.topic(), command.verb().name());
-            }
-            answer.accept(reply);
-        };
+    /**
+     * Returns when a request that starts now is due. The time that a long poll may wait does not
+     * count.
+     */
+    public long dueNanos(int waitMillis) {
+        return clockNanos.getAsLong() + TimeUnit.MILLISECONDS.toNanos(waitMillis);
     }
 
-    /** Likewise for a typed call, which must just have started. */
-    public <T> Future<T> watch(Command.OnTopic command, Future<T> call) {
-        Consumer<Reply> outcome = watch(command, reply -> {});
-        return call.andThen(
-                ended -> outcome.accept(ended.failed() ? Refusals.of(ended.cause()) : Reply.ok()));
+    /** Records the outcome of a request other than an append. */
+    public void ended(String topic, String operation, long dueNanos, Reply.@Nullable Err error) {
+        if (error == null) {
+            succeeded(topic, operation);
+        } else {
+            failed(topic, operation, dueNanos, error.code(), error.message());
+        }
     }
 
     /** Ends the streak of an operation. This allocates nothing unless requests are failing. */

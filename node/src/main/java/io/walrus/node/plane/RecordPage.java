@@ -3,7 +3,6 @@ package io.walrus.node.plane;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.protocol.PlacedRead;
-import io.walrus.protocol.Reply;
 import java.util.List;
 
 /**
@@ -23,17 +22,18 @@ public record RecordPage(List<Entry> entries, CursorPosition next, long missed) 
      */
     public record Entry(long offset, Buffer record) {}
 
-    /** Wraps the entries of a reply to READX, without copying them. */
-    public static RecordPage in(Reply.Batch reply) {
-        return new RecordPage(
-                PlacedRead.recordsIn(reply).stream()
-                        .map(
-                                entry ->
-                                        new Entry(
-                                                PlacedRead.offsetOf(entry),
-                                                PlacedRead.recordOf(entry)))
-                        .toList(),
-                new CursorPosition(reply.nextSegment(), reply.nextOffset()),
-                PlacedRead.missedIn(reply));
+    /**
+     * A page as it is read, and as READX sends it: each record follows its offset in one buffer.
+     */
+    public record Placed(List<Buffer> entries, CursorPosition next, long missed) {
+
+        /** Wraps the entries without copying them. */
+        public RecordPage page() {
+            return new RecordPage(entries.stream().map(Placed::entryIn).toList(), next, missed);
+        }
+
+        private static Entry entryIn(Buffer placed) {
+            return new Entry(PlacedRead.offsetOf(placed), PlacedRead.recordOf(placed));
+        }
     }
 }

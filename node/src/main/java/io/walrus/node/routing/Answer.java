@@ -1,11 +1,12 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Reply;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
@@ -18,17 +19,25 @@ public interface Answer extends Consumer<Reply> {
 
     /** Receives a value that this node has produced. */
     default <T> void complete(ReplyCodec<T> codec, T value) {
-        accept(Future.succeededFuture(value).map(codec::encode).otherwise(Refusals::of).result());
+        Reply reply;
+        try {
+            reply = codec.encode(value);
+        } catch (RuntimeException | Error thrown) {
+            reply = Refusals.of(thrown);
+        }
+        accept(reply);
     }
 
     default void refuse(RefusedException refusal) {
         accept(refusal.reply());
     }
 
-    /** Receives the outcome of a future, without any retry. */
-    default <T> void completeWith(ReplyCodec<T> codec, Future<T> outcome) {
-        outcome.onComplete(
-                value -> complete(codec, value), failure -> refuse(Refusals.from(failure)));
+    /** Receives the outcome of a stage, without any retry. */
+    default <T> void completeWith(ReplyCodec<T> codec, CompletionStage<T> outcome) {
+        Stages.onComplete(
+                outcome,
+                value -> complete(codec, value),
+                failure -> refuse(Refusals.from(failure)));
     }
 
     /**
@@ -42,15 +51,17 @@ public interface Answer extends Consumer<Reply> {
         return replies instanceof Answer answer ? answer : replies::accept;
     }
 
-    /** Returns an answer that completes a promise, and decodes only what arrives as a reply. */
-    static <V> Answer to(Promise<V> promise, ReplyCodec<V> expected) {
+    /** Returns an answer that completes a future, and decodes only what arrives as a reply. */
+    static <V> Answer to(CompletableFuture<V> result, ReplyCodec<V> expected) {
         return new Answer() {
             @Override
             public void accept(Reply reply) {
                 if (reply instanceof Reply.Err err) {
                     refuse(new RefusedException(err));
                 } else {
-                    Future.succeededFuture(reply).map(expected::decode).onComplete(promise);
+                    Stages.relay(
+                            CompletableFuture.completedStage(reply).thenApply(expected::decode),
+                            result);
                 }
             }
 
@@ -58,7 +69,7 @@ public interface Answer extends Consumer<Reply> {
             @SuppressWarnings("unchecked") // Equal codecs have the same type.
             public <T> void complete(ReplyCodec<T> codec, T value) {
                 if (codec.equals(expected)) {
-                    promise.complete((V) value);
+                    result.complete((V) value);
                 } else {
                     accept(codec.encode(value));
                 }
@@ -66,7 +77,7 @@ public interface Answer extends Consumer<Reply> {
 
             @Override
             public void refuse(RefusedException refusal) {
-                promise.fail(refusal);
+                result.completeExceptionally(refusal);
             }
         };
     }

@@ -1,7 +1,36 @@
 package io.walrus.node.routing;
 
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.operation.read.PeerQuestion;
 import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** How to ask another node for the result of an operation. Only a peer link creates one. */
-public record PeerCall<T>(Command.OnTopic command, ReplyCodec<T> codec) {}
+public record PeerCall<T>(Command.OnTopic command, ReplyCodec<T> codec) {
+
+    /** Returns the same call for one incarnation of its partition. */
+    public PeerCall<T> pinned(StoredTopic partition, long groupId) {
+        return new PeerCall<>(new PinnedCommand(partition.id(), groupId, command), codec);
+    }
+
+    /** Asks one node once, with a short timeout. */
+    public CompletionStage<T> askBriefly(PeerLinks peers, NodeMetadata node) {
+        var result = new CompletableFuture<T>();
+        Stages.onComplete(
+                peers.askBriefly(node, command),
+                Answer.to(result, codec),
+                result::completeExceptionally);
+        return result;
+    }
+
+    /** Returns the same call for the replicas of a segment. */
+    public PeerQuestion<T> toReplicas() {
+        return new PeerQuestion<>(command, codec::decode, value -> true);
+    }
+}

@@ -54,12 +54,6 @@ public record RoutedRequest(
                 Answer.of(answer));
     }
 
-    /** A request of this node that is tried once, and waits for no leader. */
-    public static RoutedRequest once(
-            Command.OnTopic command, long nowNanos, Consumer<Reply> answer) {
-        return new RoutedRequest(command, false, nowNanos, () -> true, answer);
-    }
-
     /** The same request after this node has found its topic. */
     public RoutedRequest forTopic(long topicId) {
         var found = new Pin(pin.topicId(), pin.groupId(), topicId);
@@ -156,5 +150,14 @@ public record RoutedRequest(
                         || err.code() == ErrorCode.UNKNOWN
                                 && command.verb().effect() == Verb.Effect.REPEATABLE;
         return isWorthIt && !isForwarded && command.verb() != Verb.FIND;
+    }
+
+    public Verb verb() {
+        return command.verb();
+    }
+
+    /** How long it may wait for entries. */
+    public int waitMillis() {
+        return command.waitMillis();
     }
 }

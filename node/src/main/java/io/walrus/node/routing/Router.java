@@ -1,23 +1,31 @@
 package io.walrus.node.routing;
 
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.append.AppendListener;
 import io.walrus.node.operation.append.AppendResult;
 import io.walrus.node.operation.append.AppendRouter;
 import io.walrus.node.operation.topic.TopicLookup;
+import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.plane.FailingRequests;
-import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.routing.peer.Lane;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -37,25 +45,39 @@ public final class Router {
     /** An append that its sender retries must be refused long before the sender times out. */
     private static final int SENDER_WAITS_PER_RPC = 4;
 
+    final int nodeId;
+    final MetadataService metadata;
+    final PeerLinks peers;
+    final Scheduler clock;
     private final AppendRouter appends;
     private final TopicLookup lookup;
-    private final Consumer<RoutedRequest> handlers;
+    private final Waiters waiters;
+    private final ReplyMemory replyMemory;
+    private final Consumer<String> hurry;
     private final long rpcNanos;
-    private final Scheduler clock;
     private final FailingRequests failing;
 
     /**
-     * @param handlers runs a request other than an append
+     * @param hurry speeds up any recovery or rollover of a partition that a request needs
      */
     public Router(
+            int nodeId,
             MetadataService metadata,
+            PeerLinks peers,
             AppendRouter appends,
-            Consumer<RoutedRequest> handlers,
+            Waiters waiters,
+            NodeMemory memory,
+            Consumer<String> hurry,
             RoutingOptions options,
             Scheduler clock) {
         this.appends = appends;
         this.lookup = new TopicLookup(metadata);
-        this.handlers = handlers;
+        this.nodeId = nodeId;
+        this.metadata = metadata;
+        this.peers = peers;
+        this.waiters = waiters;
+        this.replyMemory = new ReplyMemory(memory);
+        this.hurry = hurry;
         this.rpcNanos = TimeUnit.MILLISECONDS.toNanos(options.rpcTimeoutMillis());
         this.clock = clock;
         this.failing = new FailingRequests(clock::nanoTime, rpcNanos);
@@ -93,38 +115,67 @@ public final class Router {
      */
     public void ask(
             Command.OnTopic command,
+            Route<?> route,
             boolean isForwarded,
             BooleanSupplier isConnected,
             Consumer<Reply> answer) {
-        Consumer<Reply> watched = isForwarded ? answer : failing.watch(command, answer);
-        run(new RoutedRequest(command, isForwarded, deadlineNanos(false), isConnected, watched));
+        Consumer<Reply> watched = isForwarded ? answer : watch(command, answer);
+        run(
+                new RoutedRequest(command, isForwarded, deadlineNanos(false), isConnected, watched),
+                route);
     }
 
-    /** Answers this node's own request with a value, which is decoded only if it is remote. */
-    public <T> CompletionStage<T> call(Command.OnTopic command, ReplyCodec<T> codec) {
-        return call(command, codec, () -> true);
+    private Consumer<Reply> watch(Command.OnTopic command, Consumer<Reply> answer) {
+        long dueNanos = failing.dueNanos(command.waitMillis());
+        return reply -> {
+            failing.ended(
+                    command.topic(),
+                    command.verb().name(),
+                    dueNanos,
+                    reply instanceof Reply.Err err ? err : null);
+            answer.accept(reply);
+        };
     }
 
-    /** The same for one incarnation of a topic. */
+    /** Runs an operation for this node, on one incarnation of a partition. The id 0 matches any. */
     public <T> CompletionStage<T> call(
-            StoredTopic topic, Command.OnTopic command, ReplyCodec<T> codec) {
-        return call(new PinnedCommand(topic.id(), 0, command), codec);
+            StoredTopic partition, PeerCall<T> remote, Route.Operation<T> operation) {
+        return call(
+                remote.pinned(partition, 0),
+                new Route<>(remote.codec(), ReplySize.SMALL, operation),
+                () -> true);
     }
 
-    <T> CompletionStage<T> call(
-            Command.OnTopic command, ReplyCodec<T> codec, BooleanSupplier isWanted) {
-        Promise<T> result = Promise.promise();
-        Future<T> watched = failing.watch(command, result.future());
-        run(request(command, isWanted, Answer.to(result, codec)));
-        return watched.toCompletionStage();
-    }
-
-    /** Runs an operation on the leader of a partition. */
+    /** Likewise, for an operation that only the partition's leader can run. */
     public <T> CompletionStage<T> onLeader(
             StoredTopic partition,
             PeerCall<T> remote,
             Function<TopicMetadata, CompletionStage<T>> here) {
-        return call(partition, remote.command(), remote.codec());
+        return call(
+                partition, remote, (topic, call) -> call.onLeader(topic, () -> here.apply(topic)));
+    }
+
+    /** Likewise, for an operation that runs on this node. */
+    public <T> CompletionStage<T> onAnyNode(
+            StoredTopic partition,
+            PeerCall<T> remote,
+            Function<TopicMetadata, CompletionStage<T>> here) {
+        return call(partition, remote, (topic, call) -> call.completeWith(here.apply(topic)));
+    }
+
+    /** Answers this node's own request with a value, which is decoded only if it is remote. */
+    public <T> CompletionStage<T> call(
+            PeerCall<T> remote, Route<?> route, BooleanSupplier isWanted) {
+        Command.OnTopic command = remote.command();
+        Consumer<Reply> outcome = watch(command, reply -> {});
+        var result = new CompletableFuture<T>();
+        CompletionStage<T> watched =
+                result.whenComplete(
+                        (value, failure) ->
+                                outcome.accept(
+                                        failure == null ? Reply.ok() : Refusals.of(failure)));
+        run(request(command, isWanted, Answer.to(result, remote.codec())), route);
+        return watched;
     }
 
     /** Returns a request that starts at this node, and may wait for a leader from now on. */
@@ -133,19 +184,112 @@ public final class Router {
         return new RoutedRequest(command, false, deadlineNanos(false), isConnected, answer);
     }
 
-    private void run(RoutedRequest request) {
-        boolean mayCreateTopic =
-                request.command() instanceof Command.Register
-                        || (request.command() instanceof RecordCommand.Partitions
-                                && request.pin().topicId() == 0);
-        if (mayCreateTopic) {
-            handlers.accept(request);
+    /**
+     * Completes once a partition's leader has caught up with the metadata, or is found to be down.
+     * CURSORS makes a node catch up.
+     */
+    public CompletionStage<?> updateLeader(TopicMetadata partition) {
+        var probe = new PinnedCommand(0, 0, new Command.Cursors(partition.name()));
+        return metadata.view()
+                .node(partition.lastSegment().leaderNode())
+                .filter(leader -> leader.id() != nodeId)
+                .map(leader -> peers.ask(leader, probe, Lane.of(probe)))
+                .orElseGet(() -> CompletableFuture.completedStage(Reply.ok()));
+    }
+
+    private void run(RoutedRequest request, Route<?> route) {
+        if (mayCreateTopic(request, route)) {
+            attempt(request, route);
         } else {
             whenKnown(
                     request.command().topic(),
                     request.answer()::refuse,
-                    () -> handlers.accept(request));
+                    () -> attempt(request, route));
         }
+    }
+
+    private static boolean mayCreateTopic(RoutedRequest request, Route<?> route) {
+        return route.creation() != null && request.pin().topicId() == 0;
+    }
+
+    /** Starts an attempt of a request, once there is memory for its reply. */
+    public void attempt(RoutedRequest request, Route<?> route) {
+        replyMemory.admit(request, route.size(), admitted -> resolve(admitted, route));
+    }
+
+    /** Runs the operation if the partition and the group are the ones that the sender means. */
+    private <T> void resolve(RoutedRequest request, Route<T> route) {
+        String name = request.command().topic();
+        RoutedRequest.Pin pin = request.pin();
+        ClusterMetadata view = metadata.view();
+        Optional<TopicMetadata> topic = view.topic(name);
+        if (request.isAbandoned()) {
+            request.answer().accept(Reply.empty());
+        } else if (mayCreateTopic(request, route)) {
+            route.creation().accept(callOf(request, route));
+        } else if (topic.isEmpty()) {
+            request.answer().accept(Reply.Err.unknownTopic(name));
+        } else if (view.mayAppearLater(Math.max(pin.topicId(), pin.groupId()))) {
+            // An id is the version of the metadata that created its topic, so this node is behind.
+            Stages.onComplete(
+                    Refusals.caughtUp(metadata),
+                    current -> afterCatchingUp(request, route),
+                    callOf(request, route)::refuse);
+        } else if (pin.topicId() != 0 && pin.topicId() != topic.get().id()) {
+            request.answer().accept(deletedTopic(request));
+        } else if (isForDeletedGroup(topic.get(), request)) {
+            request.answer().accept(deletedGroup(request));
+        } else {
+            hurry.accept(name);
+            route.operation().run(topic.get(), callOf(request.forTopic(topic.get().id()), route));
+        }
+    }
+
+    private <T> Call<T> callOf(RoutedRequest request, Route<T> route) {
+        return new Call<>(this, request, route, route.codec());
+    }
+
+    private void afterCatchingUp(RoutedRequest request, Route<?> route) {
+        ClusterMetadata view = metadata.view();
+        if (view.mayAppearLater(request.pin().topicId())) {
+            request.answer().accept(deletedTopic(request));
+        } else if (view.mayAppearLater(request.pin().groupId())) {
+            request.answer().accept(deletedGroup(request));
+        } else {
+            attempt(request, route);
+        }
+    }
+
+    /** A group's requests wait for its coordinator, which leads the topic of the group's state. */
+    void retryLater(RoutedRequest request, Route<?> route) {
+        String awaited =
+                request.command() instanceof GroupCommand command
+                        ? new GroupTopic(request.pin().foundTopicId(), command.group()).name()
+                        : request.command().topic();
+        waiters.retry(awaited, () -> attempt(request, route));
+    }
+
+    private boolean isForDeletedGroup(TopicMetadata topic, RoutedRequest request) {
+        return request.pin().groupId() != 0
+                && request.command() instanceof GroupCommand command
+                && !new StoredTopic(
+                                new GroupTopic(topic.id(), command.group()).name(),
+                                request.pin().groupId())
+                        .isIn(metadata.view());
+    }
+
+    private static Reply deletedTopic(RoutedRequest request) {
+        return new Reply.Err(
+                ErrorCode.NO_TOPIC,
+                "unknown topic %s with id %d: it was deleted, and the name now belongs to another topic"
+                        .formatted(request.command().topic(), request.pin().topicId()));
+    }
+
+    private static Reply deletedGroup(RoutedRequest request) {
+        return new Reply.Err(
+                ErrorCode.NO_GROUP,
+                "topic %s has no group with id %d: it was deleted"
+                        .formatted(request.command().topic(), request.pin().groupId()));
     }
 
     /**

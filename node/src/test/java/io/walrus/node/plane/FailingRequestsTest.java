@@ -7,7 +7,6 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** Requests count as stuck only while they keep failing through no fault of the client. */
@@ -22,9 +21,13 @@ final class FailingRequestsTest {
                     () -> TimeUnit.SECONDS.toNanos(seconds), TimeUnit.SECONDS.toNanos(5));
 
     private void answer(Command.OnTopic command, int afterSeconds, Reply reply) {
-        Consumer<Reply> watched = failing.watch(command, passedOn -> {});
+        long dueNanos = failing.dueNanos(command.waitMillis());
         seconds += afterSeconds;
-        watched.accept(reply);
+        failing.ended(
+                command.topic(),
+                command.verb().name(),
+                dueNanos,
+                reply instanceof Reply.Err err ? err : null);
     }
 
     @Test

@@ -54,7 +54,9 @@ class FindWhileBehindTest {
 
     private static Reply ask(OneRouter node, long sequence) {
         var replies = new CopyOnWriteArrayList<Reply>();
-        node.router.ask(new Command.Find("events", 1, 5, sequence), true, () -> true, replies::add);
+        node.plane
+                .handlers()
+                .ask(new Command.Find("events", 1, 5, sequence), true, () -> true, replies::add);
         await().atMost(Duration.ofSeconds(60)).until(() -> replies.size() == 1);
         return replies.get(0);
     }

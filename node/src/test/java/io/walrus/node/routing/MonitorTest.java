@@ -111,7 +111,11 @@ class MonitorTest {
         NetServer other = join(obliging(isGone).listen(0, "127.0.0.1"));
         var left = new NodeMetadata(2, "h:2", "127.0.0.1", other.actualPort(), "store-2", 1);
         metadata.apply(new RegisterNode(left, ""));
-        assertThat(join(node.links.ask(left, new Command.Register("events"))))
+        assertThat(
+                        node.links
+                                .ask(left, new Command.Register("events"))
+                                .toCompletableFuture()
+                                .join())
                 .isEqualTo(Reply.ok());
         metadata.apply(new RemoveNode(2, "store-2"));
         assertThat(isGone.future().isComplete()).isFalse();

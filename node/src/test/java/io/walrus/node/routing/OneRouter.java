@@ -36,7 +36,7 @@ public final class OneRouter implements AutoCloseable {
                     new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null),
                     new SystemScheduler("test-timer"));
     public final Router router;
-    final DataPlaneWiring plane;
+    public final DataPlaneWiring plane;
     final Maintenance maintenance;
     private final OpenStore open;
 

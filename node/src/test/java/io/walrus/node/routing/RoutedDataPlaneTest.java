@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
@@ -30,6 +29,7 @@ import io.walrus.protocol.Request;
 import io.walrus.protocol.RequestParser;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,7 +86,7 @@ final class RoutedDataPlaneTest {
 
     @Test
     void localValueIsNotEncodedEvenAfterAnAttemptWithAnUnknownOutcome() {
-        Promise<Long> result = Promise.promise();
+        var result = new CompletableFuture<Long>();
         var request =
                 new RoutedRequest(
                         new RecordCommand.Offsets("here"),
@@ -97,7 +97,7 @@ final class RoutedDataPlaneTest {
 
         request.perhapsDone().answer().complete(NEVER_ENCODED, 7L);
 
-        assertThat(result.future().result()).isEqualTo(7);
+        assertThat(result).isCompletedWithValue(7L);
     }
 
     @Test

@@ -43,14 +43,14 @@ public final class SessionlessRequests {
         } else if (command instanceof Command.Bulk bulk) {
             BulkRequests.answer(
                     bulk,
-                    (one, reply) -> node.router().ask(one, isPeer, () -> true, reply),
+                    (one, reply) -> node.handlers().ask(one, isPeer, () -> true, reply),
                     answer);
         } else if (command instanceof Command.OnTopic onTopic
                 && !(command instanceof Command.Register)
                 && !(command instanceof RecordCommand.WaitAny)
                 && !(command instanceof LossCommand)
                 && !(command.unpinned() instanceof BackupCommand)) {
-            node.router().ask(onTopic, isPeer, () -> true, answer);
+            node.handlers().ask(onTopic, isPeer, () -> true, answer);
         } else {
             node.verbs().answer(command, isPeer, () -> true, answer);
         }

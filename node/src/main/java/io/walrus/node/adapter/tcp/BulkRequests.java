@@ -1,7 +1,7 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.node.adapter.verb.ReplyMemory;
+import io.walrus.node.routing.ReplyMemory;
 import io.walrus.protocol.BulkFormat;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Refusal;

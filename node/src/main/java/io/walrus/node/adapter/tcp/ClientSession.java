@@ -4,8 +4,8 @@ import io.vertx.core.Context;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
-import io.walrus.node.adapter.verb.ReplyMemory;
 import io.walrus.node.observe.status.ConnectionCounts;
+import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
@@ -225,7 +225,7 @@ final class ClientSession {
                 batch.group == Verb.Group.READ_ONLY || batch.group == Verb.Group.SHARED_CURSOR;
         int count =
                 isReads && !isPeer && batch.size() > 1
-                        ? ReplyMemory.readsToStart(batch.requests, memory)
+                        ? ReplyMemory.readsToStart(batch.requests, dispatcher::bytesAskedBy, memory)
                         : batch.size();
         if (count == batch.size()) {
             return batch;

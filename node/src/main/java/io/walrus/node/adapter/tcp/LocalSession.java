@@ -3,7 +3,7 @@ package io.walrus.node.adapter.tcp;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.walrus.node.adapter.verb.ReplyMemory;
+import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.task.NodeMemory;

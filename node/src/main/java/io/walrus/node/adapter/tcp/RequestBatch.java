@@ -1,7 +1,7 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.node.adapter.verb.ReplyMemory;
+import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;

@@ -4,9 +4,9 @@ import io.vertx.core.Context;
 import io.walrus.metadata.TopicKind;
 import io.walrus.node.adapter.verb.ClientRequests;
 import io.walrus.node.adapter.verb.NativeVerbs;
-import io.walrus.node.adapter.verb.ReplyMemory;
 import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.plane.DataPlane;
+import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.segment.Refusals;
@@ -355,5 +355,9 @@ final class RequestDispatcher {
                 services.access().get().wantsToken()
                         ? "the token is not in this node's tokens file"
                         : "the token is not recognized; this node does not require one");
+    }
+
+    int bytesAskedBy(Request request) {
+        return verbs.bytesAskedBy(request);
     }
 }

@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.verb;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -8,6 +7,7 @@ import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandParser;
 import io.walrus.protocol.ErrorCode;
@@ -45,13 +45,16 @@ public final class ClientRequests {
                     Verb.CONFIG);
 
     private final Router router;
+    private final RequestHandlers handlers;
     private final MetadataService metadata;
     private final WholeTopics wholeTopics;
 
-    ClientRequests(Router router, LongPolls longPolls, MetadataService metadata) {
+    ClientRequests(
+            Router router, RequestHandlers handlers, WaitHandlers waits, MetadataService metadata) {
         this.router = router;
+        this.handlers = handlers;
         this.metadata = metadata;
-        this.wholeTopics = new WholeTopics(router, longPolls, metadata);
+        this.wholeTopics = new WholeTopics(router, handlers, waits, metadata);
     }
 
     /** Returns the stored name of the partition that a valid name addresses, or begins with. */
@@ -73,14 +76,14 @@ public final class ClientRequests {
         if (TopicName.hasPartition(name)) {
             askPartition(sent, isConnected, answer);
         } else if (isTopicWide(sent)) {
-            router.ask(sent, false, isConnected, answer);
+            handlers.ask(sent, false, isConnected, answer);
         } else if (sent instanceof PinnedCommand pinned
                 && metadata.view().mayAppearLater(pinned.topicId())) {
             // The client knows a later topic of that name, which may have other partitions.
-            Future.fromCompletionStage(Refusals.caughtUp(metadata))
-                    .onComplete(
-                            current -> askTopic(sent, isConnected, answer),
-                            failure -> answer.accept(Refusals.of(failure)));
+            Stages.onComplete(
+                    Refusals.caughtUp(metadata),
+                    current -> askTopic(sent, isConnected, answer),
+                    failure -> answer.accept(Refusals.of(failure)));
         } else {
             router.whenKnown(
                     name, Answer.of(answer)::refuse, () -> askTopic(sent, isConnected, answer));
@@ -104,7 +107,7 @@ public final class ClientRequests {
             return;
         }
         String stored = storedName(name);
-        router.ask(
+        handlers.ask(
                 stored.equals(name) ? sent : CommandParser.withTopic(sent, stored),
                 false,
                 isConnected,
@@ -117,13 +120,13 @@ public final class ClientRequests {
         if (topic == null) {
             answer.accept(Reply.Err.unknownTopic(sent.topic()));
         } else if (isForAnotherTopic(sent, topic)) {
-            router.ask(sent, false, isConnected, answer);
+            handlers.ask(sent, false, isConnected, answer);
         } else if (topic.partitions() > 1) {
             wholeTopics.answer(sent, isConnected, answer);
         } else if (sent.waitMillis() > 0) {
             waitUnlessGrown(sent, isConnected, answer);
         } else {
-            router.ask(sent, false, isConnected, answer);
+            handlers.ask(sent, false, isConnected, answer);
         }
     }
 
@@ -138,7 +141,7 @@ public final class ClientRequests {
     private void waitUnlessGrown(
             Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
         String topic = sent.topic();
-        router.ask(
+        handlers.ask(
                 sent,
                 false,
                 () -> isConnected.getAsBoolean() && partitionCount(topic) == 1,
@@ -164,13 +167,12 @@ public final class ClientRequests {
         } else if (name.length() <= TopicName.LENGTH_MAX) {
             accepted.run();
         } else {
-            Future.fromCompletionStage(
-                            Refusals.appliedNewFeature(
-                                    Upgrades.require(metadata, FeatureLevel.RECORDS),
-                                    "it is safe to repeat the request"))
-                    .onComplete(
-                            raised -> accepted.run(),
-                            failure -> answer.accept(Refusals.of(failure)));
+            Stages.onComplete(
+                    Refusals.appliedNewFeature(
+                            Upgrades.require(metadata, FeatureLevel.RECORDS),
+                            "it is safe to repeat the request"),
+                    raised -> accepted.run(),
+                    failure -> answer.accept(Refusals.of(failure)));
         }
     }
 

@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -37,7 +36,7 @@ import java.util.stream.Stream;
  * Lists missing segments, and records an operator's decision to give them up. Any thread may call;
  * nothing blocks.
  */
-public final class Losses {
+public final class Losses implements VerbTable.Feature {
     private static final System.Logger LOG = System.getLogger(Losses.class.getName());
     private static final int LISTED_MAX = 1_000;
     private static final int PROPOSALS_MAX = 256;
@@ -61,18 +60,11 @@ public final class Losses {
         this.metadata = metadata;
     }
 
-    /** Answers MISSING and GIVEUP. */
-    public void answer(LossCommand command, Consumer<Reply> answer) {
-        var unused =
-                metadata.catchUp()
-                        .thenCompose(
-                                isUpToDate ->
-                                        isUpToDate
-                                                ? answer(command)
-                                                : CompletableFuture.completedStage(
-                                                        Refusals.unreachable()))
-                        .exceptionally(Refusals::of)
-                        .thenAccept(answer);
+    @Override
+    public void register(VerbTable verbs) {
+        verbs.unrouted(
+                LossCommand.class,
+                (it, isPeer) -> Refusals.caughtUp(metadata).thenCompose(current -> answer(it)));
     }
 
     private CompletionStage<Reply> answer(LossCommand command) {

@@ -1,26 +1,16 @@
 package io.walrus.node.adapter.verb;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
-import io.walrus.node.operation.backup.BackupReads;
-import io.walrus.node.operation.topic.TopicChanges;
-import io.walrus.node.plane.DataPlane;
-import io.walrus.node.plane.ReplyCodecs;
-import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.storage.SegmentStore;
-import io.walrus.protocol.BackupCommand;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.SetAsideRequest;
-import io.walrus.protocol.TopicName;
-import io.walrus.protocol.TransactionCommand;
-import io.walrus.protocol.WatchCommand;
+import io.walrus.protocol.Request;
+import io.walrus.protocol.Verb;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -33,31 +23,13 @@ import java.util.function.Predicate;
  */
 public final class NativeVerbs {
 
-    private final Router router;
-    private final DataPlane plane;
-    private final MetadataService metadata;
-    private final TopicChanges changes;
     private final RequestHandlers handlers;
-    private final Losses losses;
-    private final SetAsideHandlers setAside;
     private final ClientRequests clients;
 
     public NativeVerbs(
-            Router router,
-            DataPlane plane,
-            MetadataService metadata,
-            TopicChanges changes,
-            RequestHandlers handlers,
-            Losses losses,
-            SegmentStore store) {
-        this.router = router;
-        this.plane = plane;
-        this.metadata = metadata;
-        this.changes = changes;
+            Router router, MetadataService metadata, RequestHandlers handlers, WaitHandlers waits) {
         this.handlers = handlers;
-        this.losses = losses;
-        this.setAside = new SetAsideHandlers(metadata, store.setAside());
-        this.clients = new ClientRequests(router, handlers.longPolls(), metadata);
+        this.clients = new ClientRequests(router, handlers, waits, metadata);
     }
 
     /**
@@ -68,63 +40,30 @@ public final class NativeVerbs {
      */
     public void answer(
             Command command, boolean isPeer, BooleanSupplier isConnected, Consumer<Reply> answer) {
-        switch (command.verb()) {
-            case REGISTER -> confirm(register(((Command.Register) command).topic()), answer);
-            case FACTOR ->
-                    confirm(
-                            Future.fromCompletionStage(
-                                    changes.setDefaultReplicas(
-                                            ((Command.Factor) command).replicas())),
-                            answer);
-            case KEEPALL ->
-                    confirm(
-                            Future.fromCompletionStage(
-                                    changes.setDefaultRetention(
-                                            RetentionHandlers.rule(
-                                                    ((Command.KeepAll) command).rule()))),
-                            answer);
-            case CATALOG, RESTORE, LOAD, LOADX ->
-                    Future.succeededFuture((BackupCommand) command)
-                            .compose(request -> Future.fromCompletionStage(backup(request, isPeer)))
-                            .otherwise(Refusals::of)
-                            .onSuccess(answer::accept);
-            case TXINIT ->
-                    Answer.of(answer)
-                            .completeWith(
-                                    ReplyCodecs.VERBATIM,
-                                    Future.fromCompletionStage(
-                                            handlers.transactions()
-                                                    .init((TransactionCommand.Init) command)));
-            case TXEND ->
-                    Answer.of(answer)
-                            .completeWith(
-                                    ReplyCodecs.VERBATIM,
-                                    Future.fromCompletionStage(
-                                            handlers.transactions()
-                                                    .end((TransactionCommand.End) command)));
-            case TXABORT ->
-                    Answer.of(answer)
-                            .completeWith(
-                                    ReplyCodecs.VERBATIM,
-                                    Future.fromCompletionStage(
-                                            handlers.transactions()
-                                                    .abort((TransactionCommand.Abort) command)));
-            case WATCH -> answer.accept(handlers.watches().receive((WatchCommand) command));
-            case ASIDE, ASIDEGET, ASIDEDEL ->
-                    Answer.of(answer)
-                            .completeWith(
-                                    ReplyCodecs.VERBATIM,
-                                    Future.fromCompletionStage(
-                                            setAside.answer((SetAsideRequest) command)));
-            case MISSING, GIVEUP -> losses.answer((LossCommand) command, answer);
-            default -> {
-                if (isPeer) {
-                    router.ask((Command.OnTopic) command, true, isConnected, answer);
-                } else {
-                    clients.ask((Command.OnTopic) command, isConnected, answer);
-                }
-            }
+        VerbTable.NodeHandler<Command> unrouted =
+                handlers.table().unroutedHandlerOf(command.verb());
+        if (unrouted != null) {
+            Stages.onComplete(
+                    CompletableFuture.completedStage(command)
+                            .thenCompose(sent -> unrouted.answer(sent, isPeer)),
+                    answer,
+                    failure -> answer.accept(Refusals.of(failure)));
+        } else if (isPeer) {
+            handlers.ask((Command.OnTopic) command, true, isConnected, answer);
+        } else {
+            clients.ask((Command.OnTopic) command, isConnected, answer);
         }
+    }
+
+    /**
+     * The byte limit of a pipelined read; 1 if it asks for one entry, and 0 if it needs no
+     * reservation.
+     */
+    public int bytesAskedBy(Request request) {
+        // Successive GETs are served as one request, so they need no reservation each.
+        return request instanceof Command command && command.verb() != Verb.GET
+                ? handlers.table().routeOf(command.verb()).size().askedBy(command.unpinned())
+                : 0;
     }
 
     /**
@@ -148,28 +87,5 @@ public final class NativeVerbs {
                     .add(i, command);
         }
         readsByTopic.values().forEach(OrderedReads::proceed);
-    }
-
-    /** A partition cannot be created by its name, but it is no error if it exists. */
-    private Future<?> register(String topic) {
-        return TopicName.hasPartition(topic)
-                ? Future.fromCompletionStage(plane.partitionCount(ClientRequests.storedName(topic)))
-                : Future.fromCompletionStage(plane.register(topic));
-    }
-
-    private CompletionStage<Reply> backup(BackupCommand command, boolean isPeer) {
-        if (command instanceof BackupCommand.Load load) {
-            return handlers.restores().load(load, isPeer);
-        }
-        if (command instanceof BackupCommand.LoadCompacted load) {
-            return handlers.restores().load(load, isPeer);
-        }
-        return command instanceof BackupCommand.Restore step
-                ? handlers.restores().step(step, isPeer)
-                : BackupReads.catalog(metadata, (BackupCommand.Catalog) command);
-    }
-
-    private static void confirm(Future<?> change, Consumer<Reply> answer) {
-        change.map(Reply.ok()).otherwise(Refusals::of).onSuccess(answer::accept);
     }
 }

@@ -19,7 +19,6 @@ import io.walrus.node.plane.Consequences;
 import io.walrus.node.plane.Consequences.Counts;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.ReplyCodecs;
-import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.retention.RetentionPlan;
@@ -30,6 +29,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
@@ -50,13 +50,13 @@ import java.util.function.Supplier;
  * Answers PREVIEW. It applies the real metadata commands to a copy of the metadata, and has
  * retention and compaction plan for the result. Any thread may call; nothing blocks.
  */
-public final class Previews {
+public final class Previews implements VerbTable.Feature {
 
     /** Settings can change while a leader is down, so the warnings must not wait for its counts. */
     private static final long COUNT_MILLIS_MAX = 5_000;
 
     private final MetadataService metadata;
-    private final Router router;
+    private final RequestHandlers handlers;
     private final DataPlane plane;
     private final BiFunction<ClusterMetadata, TopicMetadata, CompletionStage<Long>> compactable;
     private final Scheduler scheduler;
@@ -66,15 +66,20 @@ public final class Previews {
      */
     public Previews(
             MetadataService metadata,
-            Router router,
+            RequestHandlers handlers,
             DataPlane plane,
             BiFunction<ClusterMetadata, TopicMetadata, CompletionStage<Long>> compactable,
             Scheduler scheduler) {
         this.metadata = metadata;
-        this.router = router;
+        this.handlers = handlers;
         this.plane = plane;
         this.compactable = compactable;
         this.scheduler = scheduler;
+    }
+
+    @Override
+    public void register(VerbTable verbs) {
+        verbs.onAnyNode(PreviewCommand.class, Consequences.CODEC, this::answer);
     }
 
     CompletionStage<Consequences> answer(TopicMetadata topic, PreviewCommand preview) {
@@ -253,7 +258,7 @@ public final class Previews {
                         ? compactable.apply(after, partition)
                         : CompletableFuture.completedStage(0L);
         var question = new Command.Excess(partition.name(), Optional.of(retention(rule)));
-        return router.call(StoredTopic.of(partition), question, ReplyCodecs.EXCESS)
+        return handlers.call(new PinnedCommand(partition.id(), 0, question), ReplyCodecs.EXCESS)
                 .thenCompose(excess -> examined.thenApply(entries -> Counts.of(excess, entries)));
     }
 

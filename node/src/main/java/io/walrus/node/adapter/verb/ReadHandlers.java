@@ -1,187 +1,202 @@
 package io.walrus.node.adapter.verb;
 
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.read.EntryCollector;
 import io.walrus.node.operation.read.EntryForm;
+import io.walrus.node.operation.read.PeerQuestion;
 import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.operation.read.ReadErrors;
 import io.walrus.node.operation.read.SegmentReader;
-import io.walrus.node.operation.read.TopicReads;
-import io.walrus.node.routing.RequestForwarder;
-import io.walrus.node.routing.RoutedRequest;
+import io.walrus.node.operation.routed.RoutedReads;
+import io.walrus.node.plane.IndexedTimestamp;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Call;
+import io.walrus.node.routing.PeerCalls;
 import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink.Reach;
 import io.walrus.node.storage.read.SegmentReads;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TimestampCommand;
 import io.walrus.protocol.TransactionCommand;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Reads entries by place, and finds the place of an entry. No cursor moves. */
-final class ReadHandlers {
+public final class ReadHandlers implements VerbTable.Feature {
 
-    private final RequestForwarder forwarder;
     private final MetadataService metadata;
     private final SegmentReads stored;
     private final SegmentReader segments;
-    private final TopicReads topics;
-    private final TransactionHandlers transactions;
+    private final RoutedReads reads;
 
-    ReadHandlers(
-            RequestForwarder forwarder,
+    public ReadHandlers(
             MetadataService metadata,
             SegmentReads stored,
             SegmentReader segments,
-            TransactionHandlers transactions) {
-        this.forwarder = forwarder;
+            RoutedReads reads) {
         this.metadata = metadata;
         this.stored = stored;
         this.segments = segments;
-        this.transactions = transactions;
-        this.topics = new TopicReads(segments);
+        this.reads = reads;
     }
 
-    void read(TopicMetadata topic, Command.Read read, RoutedRequest request) {
+    @Override
+    public void register(VerbTable verbs) {
+        verbs.readsOne(Command.Fetch.class, this::fetch);
+        verbs.reads(
+                Command.Read.class,
+                this::read,
+                Command.Read::maxBytes,
+                (it, bytes) -> new Command.Read(it.topic(), it.segment(), it.offset(), bytes));
+        verbs.reads(
+                Command.ReadTimed.class,
+                this::readTimed,
+                Command.ReadTimed::maxBytes,
+                (it, bytes) -> new Command.ReadTimed(it.topic(), it.segment(), it.offset(), bytes));
+        verbs.reads(
+                RecordCommand.Read.class,
+                this::readRecords,
+                RecordCommand.Read::maxBytes,
+                (it, bytes) ->
+                        new RecordCommand.Read(it.topic(), it.segment(), it.offset(), bytes));
+        verbs.reads(
+                GenerationCommand.Read.class,
+                this::readGeneration,
+                GenerationCommand.Read::maxBytes,
+                (it, bytes) ->
+                        new GenerationCommand.Read(
+                                it.topic(),
+                                it.segment(),
+                                it.generation(),
+                                it.offset(),
+                                bytes,
+                                it.reach()));
+        verbs.reads(PlacedRead.class, this::readPlaced, PlacedRead::maxBytes, PeerCalls::limited);
+        verbs.reads(
+                TransactionCommand.ReadPast.class,
+                this::readPast,
+                it -> it.read().maxBytes(),
+                (it, bytes) ->
+                        new TransactionCommand.ReadPast(
+                                PeerCalls.limited(it.read(), bytes), it.skipped()));
+        verbs.routed(Command.Find.class, this::find);
+        verbs.routed(Command.PlaceIn.class, this::placeIn);
+        verbs.routed(
+                Command.PlaceAt.class,
+                ReplyCodecs.PLACE,
+                (topic, it, call) -> reads.placeAt(topic, it.epochMillis(), call));
+        verbs.routed(TimestampCommand.class, ReplyCodecs.TIMESTAMP, this::timestampIn);
+    }
+
+    private void read(TopicMetadata topic, Command.Read read, Call<Reply> call) {
         var place = new CursorPosition(read.segment(), read.offset());
-        read(
+        reads.read(
                 topic,
                 place,
                 consecutive(EntryForm.PAYLOAD, read.maxBytes()),
-                request,
+                call,
                 ReadHandlers::reply);
     }
 
-    void readRecords(TopicMetadata topic, RecordCommand.Read read, RoutedRequest request) {
+    private void readRecords(TopicMetadata topic, RecordCommand.Read read, Call<Reply> call) {
         var place = new CursorPosition(read.segment(), read.offset());
-        read(
+        reads.read(
                 topic,
                 place,
                 consecutive(EntryForm.RECORD, read.maxBytes()),
-                request,
+                call,
                 ReadHandlers::reply);
     }
 
-    void readPlaced(TopicMetadata topic, PlacedRead read, RoutedRequest request) {
-        readPlaced(topic, read, Set.of(), request);
+    private void readPlaced(TopicMetadata topic, PlacedRead read, Call<Reply> call) {
+        readPlaced(topic, read, Set.of(), call);
     }
 
-    void readPast(TopicMetadata topic, TransactionCommand.ReadPast past, RoutedRequest request) {
-        readPlaced(topic, past.read(), past.skipped(), request);
+    private void readPast(TopicMetadata topic, TransactionCommand.ReadPast past, Call<Reply> call) {
+        readPlaced(topic, past.read(), past.skipped(), call);
     }
 
     private void readPlaced(
-            TopicMetadata topic, PlacedRead read, Set<Long> skipped, RoutedRequest request) {
+            TopicMetadata topic, PlacedRead read, Set<Long> skipped, Call<Reply> call) {
         var place = new CursorPosition(read.segment(), read.offset());
-        var all = EntryCollector.of(EntryForm.PLACED, entriesMax(read.maxBytes()), read.maxBytes());
-        read(
+        var all = RoutedReads.placed(read.maxBytes());
+        reads.read(
                 topic,
                 place,
-                request.isForwarded() && request.pin().groupId() == PlacedRead.UNCOMMITTED
+                call.isForwarded() && call.groupId() == PlacedRead.UNCOMMITTED
                         ? all.uncommitted()
                         : all.skipping(skipped),
-                request,
+                call,
                 (next, batch) ->
                         PlacedRead.reply(
                                 next.segment(),
                                 next.offset(),
-                                isHeldBack(topic, request, batch)
+                                isHeldBack(topic, call, batch)
                                         ? PlacedRead.AT_END
                                         : topic.missedBetween(place, batch.start()),
                                 batch.entries()));
     }
 
     /** Without this hint, a peer would take a short read of a sealed segment for a stale view. */
-    private static boolean isHeldBack(TopicMetadata topic, RoutedRequest request, ReadBatch batch) {
-        return request.isForwarded()
+    private static boolean isHeldBack(TopicMetadata topic, Call<Reply> call, ReadBatch batch) {
+        return call.isForwarded()
                 && batch.stop() == Stop.END_OF_TOPIC
                 && batch.next().segment() < topic.lastSegment().number();
     }
 
-    void readGeneration(TopicMetadata topic, GenerationCommand.Read read, RoutedRequest request) {
+    private void readGeneration(
+            TopicMetadata topic, GenerationCommand.Read read, Call<Reply> call) {
         var segment = new StoredSegment(StoredTopic.of(topic), read.segment(), read.generation());
         var sink =
                 EntryCollector.forPeer(
-                        entriesMax(read.maxBytes()),
+                        RoutedReads.entriesMax(read.maxBytes()),
                         read.maxBytes(),
                         Reach.BY_CODE.get(read.reach()));
-        forwarder.answer(
-                request,
-                segments.read(segment, read.offset(), true, sink.placedIn(topic)),
-                result ->
-                        new Reply.Batch(
-                                result.next().segment(), result.next().offset(), sink.entries()));
+        call.completeWith(
+                segments.read(segment, read.offset(), true, sink.placedIn(topic))
+                        .thenApply(
+                                result ->
+                                        new Reply.Batch(
+                                                result.next().segment(),
+                                                result.next().offset(),
+                                                sink.entries())));
     }
 
-    /** A peer asks for one byte on behalf of a FETCH or GET. One entry is often in memory. */
-    private static int entriesMax(int bytesMax) {
-        return bytesMax == 1 ? 1 : Command.BATCH_ENTRIES_MAX;
-    }
-
-    /** Reads one segment for another node; for a client it continues in the next segment. */
-    private void read(
-            TopicMetadata topic,
-            CursorPosition place,
-            EntryCollector sink,
-            RoutedRequest request,
-            BiFunction<CursorPosition, ReadBatch, Reply> wording) {
-        // A reader may know the next segment before this node does.
-        int last = topic.lastSegment().number();
-        if (request.isForwarded()) {
-            readSegment(
-                    topic, place, sink, request, batch -> wording.apply(nextForPeer(batch), batch));
-        } else if (place.compareTo(new CursorPosition(last + 1, 0)) > 0) {
-            forwarder.answerUnknownSegment(request, StoredSegment.of(topic, place.segment()));
-        } else {
-            forwarder.answer(
-                    request,
-                    topics.collect(topic, place, sink),
-                    batch -> wording.apply(batch.next(), TopicReads.unlessLost(topic, batch)));
-        }
-    }
-
-    /** At the end of a sealed segment the reply names the next one, which the peer may not know. */
-    private static CursorPosition nextForPeer(ReadBatch batch) {
-        return batch.stop() == Stop.END_OF_SEGMENT && batch.next().equals(batch.from())
-                ? new CursorPosition(batch.next().segment() + 1, 0)
-                : batch.next();
-    }
-
-    void readTimed(TopicMetadata topic, Command.ReadTimed read, RoutedRequest request) {
+    private void readTimed(TopicMetadata topic, Command.ReadTimed read, Call<Reply> call) {
         var place = new CursorPosition(read.segment(), read.offset());
-        if (!refusesTrimmed(topic, place, request)) {
-            readSegment(
+        if (!refusesTrimmed(topic, place, call)) {
+            reads.readSegment(
                     topic,
                     place,
                     consecutive(EntryForm.TIMED, read.maxBytes()),
-                    request,
+                    call,
                     batch ->
                             batch.entries().isEmpty() ? Reply.empty() : reply(batch.next(), batch));
         }
     }
 
-    void fetch(TopicMetadata topic, Command.Fetch fetch, RoutedRequest request) {
+    private void fetch(TopicMetadata topic, Command.Fetch fetch, Call<Reply> call) {
         var place = new CursorPosition(fetch.segment(), fetch.offset());
-        if (refusesTrimmed(topic, place, request)) {
+        if (refusesTrimmed(topic, place, call)) {
             return;
         }
         var sink = EntryCollector.consecutive(EntryForm.PAYLOAD, 1, 1);
@@ -190,9 +205,9 @@ final class ReadHandlers {
                         .filter(segment -> segment.isGivenUp() && segment.isSealedEmpty())
                         .filter(segment -> !segment.isLeaderLost(metadata.view()));
         if (salvageable.isPresent()) {
-            salvage(topic, salvageable.get(), place, sink, request);
+            salvage(topic, salvageable.get(), place, sink, call);
         } else {
-            readSegment(topic, place, sink, request, ReadHandlers::fetched);
+            reads.readSegment(topic, place, sink, call, ReadHandlers::fetched);
         }
     }
 
@@ -205,19 +220,19 @@ final class ReadHandlers {
             SegmentMetadata known,
             CursorPosition place,
             EntryCollector sink,
-            RoutedRequest request) {
+            Call<Reply> call) {
         StoredSegment segment = StoredSegment.of(topic, known.number());
-        forwarder.toNode(
-                request,
+        Function<ReadResult, Reply> reply =
+                result ->
+                        result.count() == 0
+                                ? ReadErrors.lost(segment.id(), known)
+                                : fetched(sink.finish(place, result));
+        call.toNode(
                 known.leaderNode(),
+                call.lane(),
                 () ->
-                        forwarder.answer(
-                                request,
-                                stored.read(segment, place.offset(), sink),
-                                result ->
-                                        result.count() == 0
-                                                ? ReadErrors.lost(segment.id(), known)
-                                                : fetched(sink.finish(place, result))));
+                        call.completeWith(
+                                stored.read(segment, place.offset(), sink).thenApply(reply)));
     }
 
     private static Reply fetched(ReadBatch batch) {
@@ -228,35 +243,16 @@ final class ReadHandlers {
 
     /** Answers a request for an entry that is still stored, but lies before the start offset. */
     private static boolean refusesTrimmed(
-            TopicMetadata topic, CursorPosition place, RoutedRequest request) {
+            TopicMetadata topic, CursorPosition place, Call<Reply> call) {
         if (topic.isRemoved(place.segment()) || place.compareTo(topic.beginning()) >= 0) {
             return false;
         }
-        request.answer()
-                .accept(
-                        new Reply.Err(
-                                ErrorCode.GONE,
-                                "the entry at %s of %s was trimmed; the oldest remaining entry is at %s"
-                                        .formatted(place, topic.name(), topic.beginning())));
+        call.refuse(
+                new RefusedException(
+                        ErrorCode.GONE,
+                        "the entry at %s of %s was trimmed; the oldest remaining entry is at %s"
+                                .formatted(place, topic.name(), topic.beginning())));
         return true;
-    }
-
-    private void readSegment(
-            TopicMetadata topic,
-            CursorPosition place,
-            EntryCollector sink,
-            RoutedRequest request,
-            Function<ReadBatch, Reply> wording) {
-        forwarder.inSegment(
-                request,
-                topic,
-                topic.partFrom(place.segment())
-                        .map(part -> part.segment().number())
-                        .orElse(place.segment()),
-                segment ->
-                        topics.collectInPart(topic, place, request.isForwarded(), sink)
-                                .thenApply(batch -> TopicReads.unlessLost(topic, batch))
-                                .thenApply(wording));
     }
 
     private static EntryCollector consecutive(EntryForm form, int bytesMax) {
@@ -267,40 +263,33 @@ final class ReadHandlers {
         return new Reply.Batch(next.segment(), next.offset(), batch.entries());
     }
 
-    void find(TopicMetadata topic, Command.Find find, RoutedRequest request) {
+    private void find(TopicMetadata topic, Command.Find find, Call<Reply> call) {
         if (isUnsealed(topic, find.segment())) {
             // The node that sealed the segment may see the seal later than the sender did.
-            var unused =
-                    metadata.catchUp()
-                            .thenAccept(
-                                    isUpToDate ->
-                                            StoredTopic.of(topic)
-                                                    .knownIn(metadata.view())
-                                                    .filter(now -> !isUnsealed(now, find.segment()))
-                                                    .ifPresentOrElse(
-                                                            now -> find(now, find, request),
-                                                            () ->
-                                                                    request.answer()
-                                                                            .accept(
-                                                                                    unsealed(
-                                                                                            find))));
+            Stages.onSuccess(metadata.catchUp(), isUpToDate -> findIfSealed(topic, find, call));
             return;
         }
         if (topic.isSuperseded(find.segment(), 0)) {
-            request.answer().accept(findInCheckpoint(topic, find));
+            call.complete(findInCheckpoint(topic, find));
             return;
         }
-        forwarder.inSegment(
-                request,
+        call.inSegment(
                 topic,
                 find.segment(),
                 segment ->
                         segments.ask(
                                 segment,
-                                find,
-                                request.isForwarded(),
+                                PeerQuestion.verbatim(find),
+                                call.isForwarded(),
                                 Reply.empty(),
                                 () -> findHere(segment, find)));
+    }
+
+    private void findIfSealed(TopicMetadata topic, Command.Find find, Call<Reply> call) {
+        StoredTopic.of(topic)
+                .knownIn(metadata.view())
+                .filter(now -> !isUnsealed(now, find.segment()))
+                .ifPresentOrElse(now -> find(now, find, call), () -> call.complete(unsealed(find)));
     }
 
     /** Compaction may have removed the entry, but it has saved the segment's producers first. */
@@ -344,52 +333,8 @@ final class ReadHandlers {
                 .reply();
     }
 
-    void placeAt(TopicMetadata topic, Command.PlaceAt place, RoutedRequest request) {
-        boolean isEnd = place.epochMillis() >= Command.PlaceAt.STABLE_END;
-        CompletionStage<CursorPosition> search =
-                topics.placeAt(
-                        metadata.view(), topic, isEnd ? Command.PlaceAt.END : place.epochMillis());
-        forwarder.answer(
-                request,
-                place.epochMillis() == Command.PlaceAt.END
-                        ? search
-                        : search.thenCompose(found -> stabilized(topic, found, isEnd)),
-                found -> new Reply.Place(found.segment(), found.offset()));
-    }
-
-    /** Moves a place back to the last stable offset, so that it divides no open transaction. */
-    private CompletionStage<CursorPosition> stabilized(
-            TopicMetadata searched, CursorPosition found, boolean isEnd) {
-        // This node may not have seen the partition's first transaction yet.
-        CompletionStage<?> current =
-                isEnd
-                                && searched.transactions().isEmpty()
-                                && metadata.view().featureLevel() >= FeatureLevel.RECOVERY
-                        ? metadata.catchUp()
-                        : CompletableFuture.completedStage(true);
-        return current.thenCompose(
-                caughtUp -> {
-                    ClusterMetadata view = metadata.view();
-                    TopicMetadata topic = StoredTopic.of(searched).knownIn(view).orElse(searched);
-                    // An operator must be able to skip a missing segment, which leaves the offsets
-                    // unknown.
-                    if (topic.isStable(found.segment())
-                            || topic.segments().stream()
-                                    .anyMatch(one -> one.isLostUnsealed(view))) {
-                        return CompletableFuture.completedStage(found);
-                    }
-                    // The end that was found may be inside a transaction that has committed since.
-                    return transactions
-                            .stableEnd(topic)
-                            .thenApply(
-                                    stable ->
-                                            isEnd || stable.compareTo(found) < 0 ? stable : found);
-                });
-    }
-
-    void placeIn(TopicMetadata topic, Command.PlaceIn place, RoutedRequest request) {
-        forwarder.inSegment(
-                request,
+    private void placeIn(TopicMetadata topic, Command.PlaceIn place, Call<Reply> call) {
+        call.inSegment(
                 topic,
                 place.segment(),
                 segment ->
@@ -399,7 +344,13 @@ final class ReadHandlers {
                                                 segments.offsetAt(
                                                         segment.id(),
                                                         place.epochMillis(),
-                                                        request.isForwarded()))
+                                                        call.isForwarded()))
                                 .thenApply(offset -> new Reply.Place(segment.number(), offset)));
+    }
+
+    private void timestampIn(
+            TopicMetadata topic, TimestampCommand asked, Call<Optional<IndexedTimestamp>> call) {
+        var segment = new StoredSegment(StoredTopic.of(topic), asked.segment(), asked.generation());
+        reads.timestampIn(topic, segment, asked.offset(), asked.epochMillis(), call);
     }
 }

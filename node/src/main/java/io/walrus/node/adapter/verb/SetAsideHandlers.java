@@ -28,15 +28,20 @@ import java.util.concurrent.CompletionStage;
 /**
  * Lists, reads and deletes the entries that this node has set aside. Any thread; nothing blocks.
  */
-final class SetAsideHandlers {
+public final class SetAsideHandlers implements VerbTable.Feature {
     private static final int LISTED_MAX = 1_000;
 
     private final MetadataService metadata;
     private final SetAsideCopies copies;
 
-    SetAsideHandlers(MetadataService metadata, SetAsideCopies copies) {
+    public SetAsideHandlers(MetadataService metadata, SetAsideCopies copies) {
         this.metadata = metadata;
         this.copies = copies;
+    }
+
+    @Override
+    public void register(VerbTable verbs) {
+        verbs.unrouted(SetAsideRequest.class, (it, isPeer) -> answer(it));
     }
 
     /** Catches up first, so that entries which the cluster has just removed are not handed out. */

@@ -6,8 +6,8 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.cursor.CursorSkip;
 import io.walrus.node.operation.cursor.SharedCursor;
 import io.walrus.node.operation.cursor.SharedCursors;
-import io.walrus.node.routing.RequestForwarder;
-import io.walrus.node.routing.RoutedRequest;
+import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Call;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.Command;
@@ -17,90 +17,95 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
  * Takes entries from a shared cursor, reads the next one without taking it, or moves the cursor;
  * all on the owner of the cursor.
  */
-final class SharedCursorHandlers {
+public final class SharedCursorHandlers implements VerbTable.Feature {
 
-    private final RequestForwarder forwarder;
     private final SharedCursors cursors;
     private final CursorSkip skips;
 
-    SharedCursorHandlers(RequestForwarder forwarder, SharedCursors cursors, CursorSkip skips) {
-        this.forwarder = forwarder;
+    public SharedCursorHandlers(SharedCursors cursors, CursorSkip skips) {
         this.cursors = cursors;
         this.skips = skips;
     }
 
-    void get(TopicMetadata topic, Command.Get get, RoutedRequest request) {
-        ask(
-                topic,
-                request,
-                SharedCursor.Read.one(
-                        new RequestReader(topic, request, SharedCursorHandlers::first)));
+    @Override
+    public void register(VerbTable verbs) {
+        verbs.readsOne(Command.Get.class, this::get);
+        verbs.readsOne(Command.Peek.class, this::peek);
+        verbs.reads(
+                Command.GetBatch.class,
+                this::getBatch,
+                Command.GetBatch::maxBytes,
+                (it, bytes) -> new Command.GetBatch(it.topic(), it.maxEntries(), bytes));
+        verbs.reads(
+                Command.GetCounted.class,
+                this::getCounted,
+                Command.GetCounted::maxBytes,
+                (it, bytes) -> new Command.GetCounted(it.topic(), it.maxEntries(), bytes));
+        verbs.reads(
+                RecordCommand.Get.class,
+                this::getRecords,
+                RecordCommand.Get::maxBytes,
+                (it, bytes) -> new RecordCommand.Get(it.topic(), it.maxEntries(), bytes));
+        verbs.onLeader(Command.Skip.class, ReplyCodecs.PLACE, this::skip);
+        verbs.onLeader(
+                RecordCommand.SharedCursor.class,
+                ReplyCodecs.PLACE,
+                (topic, it) -> cursors.position(StoredTopic.of(topic)));
     }
 
-    void peek(TopicMetadata topic, Command.Peek peek, RoutedRequest request) {
+    void get(TopicMetadata topic, Command.Get get, Call<Reply> call) {
         ask(
                 topic,
-                request,
+                call,
+                SharedCursor.Read.one(new RequestReader(topic, call, SharedCursorHandlers::first)));
+    }
+
+    void peek(TopicMetadata topic, Command.Peek peek, Call<Reply> call) {
+        ask(
+                topic,
+                call,
                 SharedCursor.Read.peek(
-                        new RequestReader(topic, request, SharedCursorHandlers::first)));
+                        new RequestReader(topic, call, SharedCursorHandlers::first)));
     }
 
-    void getBatch(TopicMetadata topic, Command.GetBatch batch, RoutedRequest request) {
-        var reader = new RequestReader(topic, request, Reply.Entries::new);
-        ask(topic, request, SharedCursor.Read.many(batch.maxEntries(), batch.maxBytes(), reader));
+    void getBatch(TopicMetadata topic, Command.GetBatch batch, Call<Reply> call) {
+        var reader = new RequestReader(topic, call, Reply.Entries::new);
+        ask(topic, call, SharedCursor.Read.many(batch.maxEntries(), batch.maxBytes(), reader));
     }
 
-    void getCounted(TopicMetadata topic, Command.GetCounted get, RoutedRequest request) {
-        var reader = new CountingReader(topic, request);
-        ask(topic, request, SharedCursor.Read.many(get.maxEntries(), get.maxBytes(), reader));
+    void getCounted(TopicMetadata topic, Command.GetCounted get, Call<Reply> call) {
+        var reader = new CountingReader(topic, call);
+        ask(topic, call, SharedCursor.Read.many(get.maxEntries(), get.maxBytes(), reader));
     }
 
-    void getRecords(TopicMetadata topic, RecordCommand.Get get, RoutedRequest request) {
-        var reader = new RecordReader(topic, request);
-        ask(topic, request, SharedCursor.Read.records(get.maxEntries(), get.maxBytes(), reader));
+    void getRecords(TopicMetadata topic, RecordCommand.Get get, Call<Reply> call) {
+        var reader = new RecordReader(topic, call);
+        ask(topic, call, SharedCursor.Read.records(get.maxEntries(), get.maxBytes(), reader));
     }
 
-    void position(TopicMetadata topic, RecordCommand.SharedCursor shared, RoutedRequest request) {
-        forwarder.toLeader(
-                request,
-                topic,
-                () ->
-                        forwarder.answer(
-                                request,
-                                cursors.position(StoredTopic.of(topic)),
-                                place -> new Reply.Place(place.segment(), place.offset())));
-    }
-
-    void skip(TopicMetadata topic, Command.Skip skip, RoutedRequest request) {
+    private CompletionStage<CursorPosition> skip(TopicMetadata topic, Command.Skip skip) {
         StoredTopic stored = StoredTopic.of(topic);
-        forwarder.toLeader(
-                request,
-                topic,
-                () ->
-                        cursors.of(stored)
-                                .move(() -> skips.run(stored, skip))
-                                .whenComplete(
-                                        (reply, failure) ->
-                                                forwarder.answer(
-                                                        request,
-                                                        failure == null
-                                                                ? reply
-                                                                : Refusals.of(failure))));
+        Optional<CursorPosition> to =
+                skip.isToNextHeld()
+                        ? Optional.empty()
+                        : Optional.of(new CursorPosition(skip.segment(), skip.offset()));
+        return cursors.of(stored).move(() -> skips.run(stored, to));
     }
 
     private static Reply first(List<Buffer> entries) {
         return new Reply.OkPayload(entries.get(0));
     }
 
-    private void ask(TopicMetadata topic, RoutedRequest request, SharedCursor.Read ask) {
-        forwarder.toLeader(
-                request,
+    private void ask(TopicMetadata topic, Call<Reply> call, SharedCursor.Read ask) {
+        call.toLeader(
                 topic,
                 () -> {
                     cursors.hurryRecovery(topic);
@@ -112,8 +117,8 @@ final class SharedCursorHandlers {
     private final class RecordReader extends RequestReader {
         private CursorPosition next = new CursorPosition(1, 0);
 
-        RecordReader(TopicMetadata topic, RoutedRequest request) {
-            super(topic, request, Reply.Entries::new);
+        RecordReader(TopicMetadata topic, Call<Reply> call) {
+            super(topic, call, Reply.Entries::new);
         }
 
         @Override
@@ -131,8 +136,8 @@ final class SharedCursorHandlers {
     private final class CountingReader extends RequestReader {
         private long missed;
 
-        CountingReader(TopicMetadata topic, RoutedRequest request) {
-            super(topic, request, Reply.Entries::new);
+        CountingReader(TopicMetadata topic, Call<Reply> call) {
+            super(topic, call, Reply.Entries::new);
         }
 
         @Override
@@ -152,22 +157,22 @@ final class SharedCursorHandlers {
     /** The reader of a shared cursor on behalf of a request. */
     private class RequestReader implements SharedCursor.Reader {
         private final TopicMetadata topic;
-        private final RoutedRequest request;
+        private final Call<Reply> call;
         private final Function<List<Buffer>, Reply> wording;
 
         RequestReader(
-                TopicMetadata topic, RoutedRequest request, Function<List<Buffer>, Reply> wording) {
+                TopicMetadata topic, Call<Reply> call, Function<List<Buffer>, Reply> wording) {
             this.topic = topic;
-            this.request = request;
+            this.call = call;
             this.wording = wording;
         }
 
         @Override
         public void done(List<Buffer> entries, Throwable failure) {
             if (failure != null) {
-                forwarder.answer(request, withWayOut(Refusals.of(failure)));
+                call.refuse(withWayOut(Refusals.of(failure)));
             } else {
-                forwarder.answer(request, entries.isEmpty() ? Reply.empty() : answer(entries));
+                call.complete(entries.isEmpty() ? Reply.empty() : answer(entries));
             }
         }
 
@@ -179,7 +184,7 @@ final class SharedCursorHandlers {
          * Names the command that helps: a lost segment blocks every further GET until the cursor is
          * moved.
          */
-        private Reply withWayOut(Reply.Err err) {
+        private Reply.Err withWayOut(Reply.Err err) {
             return err.code() == ErrorCode.GONE
                     ? new Reply.Err(
                             err.code(),
@@ -194,7 +199,7 @@ final class SharedCursorHandlers {
 
         @Override
         public boolean isConnected() {
-            return !request.isAbandoned();
+            return !call.request().isAbandoned();
         }
 
         /**
@@ -203,7 +208,7 @@ final class SharedCursorHandlers {
          */
         @Override
         public boolean mayWait() {
-            return !request.isForwarded() && forwarder.hasTime(request);
+            return !call.isForwarded() && call.hasTime();
         }
     }
 }

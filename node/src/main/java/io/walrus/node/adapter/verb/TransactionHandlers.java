@@ -15,6 +15,7 @@ import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.operation.transaction.participant.PartitionStatus;
 import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction;
@@ -37,7 +38,7 @@ import java.util.stream.Collectors;
  * Answers the verbs of transactions, other than appends and acknowledgements. Any thread may call;
  * nothing blocks.
  */
-public final class TransactionHandlers {
+public final class TransactionHandlers implements VerbTable.Feature {
 
     /** TXEND waits this long for the markers, so that its sender can read what it has committed. */
     private static final long MARKERS_MILLIS_MAX = 1_000;
@@ -46,6 +47,7 @@ public final class TransactionHandlers {
     private final Participants participants;
     private final PartitionTransactions partitions;
     private final DataPlane plane;
+    private final NamedCursors cursors;
     private final Scheduler scheduler;
 
     public TransactionHandlers(
@@ -53,12 +55,35 @@ public final class TransactionHandlers {
             Participants participants,
             PartitionTransactions partitions,
             DataPlane plane,
+            NamedCursors cursors,
             Scheduler scheduler) {
         this.transactions = transactions;
         this.participants = participants;
         this.partitions = partitions;
         this.plane = plane;
+        this.cursors = cursors;
         this.scheduler = scheduler;
+    }
+
+    @Override
+    public void register(VerbTable verbs) {
+        verbs.unrouted(TransactionCommand.Init.class, (it, isPeer) -> init(it));
+        verbs.unrouted(TransactionCommand.End.class, (it, isPeer) -> end(it));
+        verbs.unrouted(TransactionCommand.Abort.class, (it, isPeer) -> abort(it));
+        verbs.onAnyNode(
+                TransactionCommand.CommitCursor.class, ReplyCodecs.DONE, this::commitCursor);
+        verbs.onAnyNode(
+                TransactionCommand.Unfinished.class, ReplyCodecs.VERBATIM, this::unfinished);
+        verbs.onLeader(
+                TransactionCommand.Status.class,
+                TransactionLinks.STATUS,
+                (topic, it) -> status(topic));
+        verbs.onLeader(
+                TransactionCommand.Check.class,
+                TransactionLinks.STATUS,
+                (topic, it) -> check(topic));
+        verbs.onLeader(TransactionCommand.Call.class, ReplyCodecs.VERBATIM, this::call);
+        verbs.onLeader(TransactionCommand.Mark.class, ReplyCodecs.DONE, this::mark);
     }
 
     CompletionStage<Reply> init(TransactionCommand.Init init) {
@@ -81,14 +106,13 @@ public final class TransactionHandlers {
 
     /** Everything that could refuse the move is checked now, since the commit cannot fail. */
     CompletionStage<Void> commitCursor(
-            NamedCursors cursors, TopicMetadata topic, TransactionCommand.CommitCursor commit) {
+            TopicMetadata topic, TransactionCommand.CommitCursor commit) {
         StoredTopic partition = StoredTopic.of(topic);
         var place = new CursorPosition(commit.segment(), commit.offset());
         CursorPosition kept = place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place;
         Function<Long, CompletionStage<Long>> prepare =
                 offset ->
                         cursors.prepareCommit(topic, commit.name(), place)
-                                .toCompletionStage()
                                 .thenApply(ready -> offset);
         return plane.offsetOf(partition, kept)
                 .thenCompose(prepare)
@@ -106,13 +130,6 @@ public final class TransactionHandlers {
 
     CompletionStage<PartitionStatus> status(TopicMetadata topic) {
         return partitions.status(topic);
-    }
-
-    /** Returns the place of the last stable offset, whichever node leads the partition. */
-    CompletionStage<CursorPosition> stableEnd(TopicMetadata topic) {
-        return transactions
-                .status(topic)
-                .thenCompose(status -> plane.locate(StoredTopic.of(topic), status.stable()));
     }
 
     /** The status is taken again, so that its end covers every record of the commits. */

@@ -1,7 +1,5 @@
 package io.walrus.node.adapter.verb;
 
-import io.vertx.core.AsyncResult;
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
@@ -11,7 +9,6 @@ import io.walrus.node.operation.group.InheritedGroups;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Answer;
-import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.ConcurrencyLimit;
@@ -22,7 +19,10 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -36,11 +36,11 @@ import java.util.stream.Stream;
  */
 final class WholeTopicGroups {
 
-    private final Router router;
+    private final RequestHandlers handlers;
     private final MetadataService metadata;
 
-    WholeTopicGroups(Router router, MetadataService metadata) {
-        this.router = router;
+    WholeTopicGroups(RequestHandlers handlers, MetadataService metadata) {
+        this.handlers = handlers;
         this.metadata = metadata;
     }
 
@@ -65,96 +65,78 @@ final class WholeTopicGroups {
             answer.completeWith(
                     ReplyCodecs.GROUP,
                     askAll(sent, ReplyCodecs.GROUP)
-                            .map(each -> GroupStatus.total(sent.topic(), each)));
+                            .thenApply(each -> GroupStatus.total(sent.topic(), each)));
         } else if (command instanceof GroupCommand.Redrive) {
             answer.completeWith(
                     ReplyCodecs.REDRIVEN,
                     askAll(sent, ReplyCodecs.REDRIVEN)
-                            .map(counts -> counts.stream().reduce(0L, Long::sum)));
+                            .thenApply(counts -> counts.stream().reduce(0L, Long::sum)));
         } else if (command instanceof GroupCommand.Names) {
-            answer.completeWith(
-                    ReplyCodecs.NAMES,
-                    pin(sent)
-                            .compose(
-                                    first ->
-                                            Future.fromCompletionStage(
-                                                            router.call(first, ReplyCodecs.NAMES))
-                                                    .map(own -> names(partitionsOf(first)))));
+            answer.completeWith(ReplyCodecs.NAMES, pin(sent).thenCompose(this::names));
         } else {
-            answer.completeWith(ReplyCodecs.DONE, askAll(sent, ReplyCodecs.VERBATIM).mapEmpty());
+            answer.completeWith(
+                    ReplyCodecs.DONE, askAll(sent, ReplyCodecs.VERBATIM).thenAccept(done -> {}));
         }
     }
 
     /** Returns the request for partition 0, after catching up with the metadata. */
-    private Future<PinnedCommand> pin(Command.OnTopic sent) {
-        return Future.fromCompletionStage(Refusals.caughtUp(metadata))
-                .map(
-                        current -> {
-                            List<TopicMetadata> partitions =
-                                    metadata.view().partitionsOf(sent.topic());
-                            if (partitions.isEmpty()) {
-                                throw new RefusedException(Reply.Err.unknownTopic(sent.topic()));
-                            }
-                            if (sent.unpinned() instanceof GroupCommand.OfSettings set) {
-                                checkStart(set.settings(), partitions);
-                            }
-                            long topicId = partitions.get(0).id();
-                            return sent instanceof PinnedCommand given
-                                    ? new PinnedCommand(
-                                            given.topicId() == 0 ? topicId : given.topicId(),
-                                            given.groupId(),
-                                            given.request())
-                                    : new PinnedCommand(topicId, 0, sent);
-                        });
+    private CompletionStage<PinnedCommand> pin(Command.OnTopic sent) {
+        return Refusals.caughtUp(metadata).thenApply(current -> pinNow(sent));
+    }
+
+    private PinnedCommand pinNow(Command.OnTopic sent) {
+        List<TopicMetadata> partitions = metadata.view().partitionsOf(sent.topic());
+        if (partitions.isEmpty()) {
+            throw new RefusedException(Reply.Err.unknownTopic(sent.topic()));
+        }
+        if (sent.unpinned() instanceof GroupCommand.OfSettings set) {
+            checkStart(set.settings(), partitions);
+        }
+        long topicId = partitions.get(0).id();
+        return sent instanceof PinnedCommand given
+                ? new PinnedCommand(
+                        given.topicId() == 0 ? topicId : given.topicId(),
+                        given.groupId(),
+                        given.request())
+                : new PinnedCommand(topicId, 0, sent);
     }
 
     /** Returns the results of the partitions that have the group, and fails if none has it. */
-    private <T> Future<List<T>> askAll(Command.OnTopic sent, ReplyCodec<T> codec) {
-        return pin(sent)
-                .compose(
-                        pinned ->
-                                Future.fromCompletionStage(router.call(pinned, codec))
-                                        .transform(first -> askOthers(pinned, codec, first)));
+    private <T> CompletionStage<List<T>> askAll(Command.OnTopic sent, ReplyCodec<T> codec) {
+        return pin(sent).thenCompose(pinned -> askPinned(pinned, codec));
     }
 
     /** Partition 0 may lack the group, unless the request names the group's id there. */
-    private <T> Future<List<T>> askOthers(
-            PinnedCommand pinned, ReplyCodec<T> codec, AsyncResult<T> first) {
-        if (first.failed() && (pinned.groupId() != 0 || !isNoGroup(first.cause()))) {
-            return Future.failedFuture(first.cause());
-        }
-        List<TopicMetadata> partitions = partitionsOf(pinned);
-        return Future.fromCompletionStage(
-                        new ConcurrencyLimit(WholeTopics.IN_FLIGHT_MAX)
-                                .each(
-                                        partitions.subList(1, partitions.size()),
-                                        partition ->
-                                                askOne(
-                                                                WholeTopics.pinned(
-                                                                        pinned.request(),
-                                                                        partition),
-                                                                codec)
-                                                        .toCompletionStage()))
-                .compose(others -> combine(first, others));
+    private <T> CompletionStage<List<T>> askPinned(PinnedCommand pinned, ReplyCodec<T> codec) {
+        CompletionStage<T> first = handlers.call(pinned, codec);
+        return (pinned.groupId() == 0 ? ifExists(first) : first.thenApply(Optional::of))
+                .thenCompose(own -> askOthers(pinned, codec, own))
+                // If no partition has the group, the first call has failed, and its error applies.
+                .thenCompose(
+                        found ->
+                                found.isEmpty()
+                                        ? first.thenApply(List::of)
+                                        : CompletableFuture.completedStage(found));
     }
 
-    private <T> Future<Optional<T>> askOne(Command.OnTopic command, ReplyCodec<T> codec) {
-        return Future.fromCompletionStage(router.call(command, codec))
-                .map(Optional::of)
-                .recover(
+    private <T> CompletionStage<List<T>> askOthers(
+            PinnedCommand pinned, ReplyCodec<T> codec, Optional<T> first) {
+        List<TopicMetadata> partitions = partitionsOf(pinned);
+        Function<TopicMetadata, CompletionStage<Optional<T>>> ask =
+                one -> ifExists(handlers.call(WholeTopics.pinned(pinned.request(), one), codec));
+        return new ConcurrencyLimit(WholeTopics.IN_FLIGHT_MAX)
+                .each(partitions.subList(1, partitions.size()), ask)
+                .thenApply(others -> Stream.concat(Stream.of(first), others.stream()))
+                .thenApply(all -> all.flatMap(Optional::stream).toList());
+    }
+
+    private static <T> CompletionStage<Optional<T>> ifExists(CompletionStage<T> call) {
+        return call.thenApply(Optional::of)
+                .exceptionallyCompose(
                         failure ->
                                 isNoGroup(failure)
-                                        ? Future.succeededFuture(Optional.empty())
-                                        : Future.failedFuture(failure));
-    }
-
-    private static <T> Future<List<T>> combine(AsyncResult<T> first, List<Optional<T>> others) {
-        List<T> found =
-                Stream.concat(
-                                Stream.ofNullable(first.result()),
-                                others.stream().flatMap(Optional::stream))
-                        .toList();
-        return found.isEmpty() ? Future.failedFuture(first.cause()) : Future.succeededFuture(found);
+                                        ? CompletableFuture.completedStage(Optional.empty())
+                                        : CompletableFuture.failedStage(failure));
     }
 
     private static boolean isNoGroup(Throwable failure) {
@@ -197,7 +179,12 @@ final class WholeTopicGroups {
         }
     }
 
-    private List<String> names(List<TopicMetadata> partitions) {
+    private CompletionStage<List<String>> names(PinnedCommand first) {
+        return handlers.call(first, ReplyCodecs.NAMES)
+                .thenApply(own -> namesIn(partitionsOf(first)));
+    }
+
+    private List<String> namesIn(List<TopicMetadata> partitions) {
         ClusterMetadata view = metadata.view();
         return partitions.stream()
                 .flatMap(partition -> GroupTopic.namesIn(view, partition.id()))

@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.verb;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.plane.Excess;
@@ -37,16 +36,19 @@ final class WholeTopics {
     static final int IN_FLIGHT_MAX = 32;
 
     private final Router router;
-    private final LongPolls longPolls;
+    private final RequestHandlers handlers;
+    private final WaitHandlers waits;
     private final MetadataService metadata;
     private final WholeTopicGroups groups;
     private final PartitionTurns readTurns = new PartitionTurns();
 
-    WholeTopics(Router router, LongPolls longPolls, MetadataService metadata) {
+    WholeTopics(
+            Router router, RequestHandlers handlers, WaitHandlers waits, MetadataService metadata) {
         this.router = router;
-        this.longPolls = longPolls;
+        this.handlers = handlers;
+        this.waits = waits;
         this.metadata = metadata;
-        this.groups = new WholeTopicGroups(router, metadata);
+        this.groups = new WholeTopicGroups(handlers, metadata);
     }
 
     void answer(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
@@ -60,7 +62,7 @@ final class WholeTopics {
             take(command, partitions, isConnected, answer);
         } else if (command instanceof RecordCommand.WaitAny
                 || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
-            longPolls.addAny(partitions, router.request(command, isConnected, answer));
+            waits.awaitAny(partitions, router.request(command, isConnected, answer));
         } else if (WholeTopicGroups.covers(command)) {
             groups.answer(sent, answer);
         } else if (command instanceof Command.Roll
@@ -68,13 +70,17 @@ final class WholeTopics {
             Answer.of(answer)
                     .completeWith(
                             ReplyCodecs.DONE,
-                            askAll(command, partitions, ReplyCodecs.DONE).mapEmpty());
+                            askAll(command, partitions, ReplyCodecs.DONE).thenAccept(done -> {}));
         } else if (command instanceof Command.Excess) {
             Answer.of(answer)
                     .completeWith(
                             ReplyCodecs.EXCESS,
                             askAll(command, partitions, ReplyCodecs.EXCESS)
-                                    .map(each -> each.stream().reduce(Excess::plus).orElseThrow()));
+                                    .thenApply(
+                                            each ->
+                                                    each.stream()
+                                                            .reduce(Excess::plus)
+                                                            .orElseThrow()));
         } else {
             answer.accept(Partition.refusal(command.verb(), sent.topic(), partitions.size()));
         }
@@ -105,23 +111,16 @@ final class WholeTopics {
     }
 
     /** Fails with the first error, if there is one, and then asks no further partitions. */
-    private <T> Future<List<T>> askAll(
+    private <T> CompletionStage<List<T>> askAll(
             Command.OnTopic command, List<TopicMetadata> partitions, ReplyCodec<T> codec) {
-        return Future.fromCompletionStage(
-                new ConcurrencyLimit(IN_FLIGHT_MAX)
-                        .each(
-                                partitions,
-                                partition ->
-                                        Future.fromCompletionStage(
-                                                        router.call(
-                                                                pinned(command, partition), codec))
-                                                .toCompletionStage()));
+        return new ConcurrencyLimit(IN_FLIGHT_MAX)
+                .each(partitions, partition -> handlers.call(pinned(command, partition), codec));
     }
 
     private CompletableFuture<Reply> ask(
             Command.OnTopic command, TopicMetadata partition, BooleanSupplier isConnected) {
         var reply = new CompletableFuture<Reply>();
-        router.ask(pinned(command, partition), false, isConnected, reply::complete);
+        handlers.ask(pinned(command, partition), false, isConnected, reply::complete);
         return reply;
     }
 

@@ -1,6 +1,5 @@
 package io.walrus.node.assembly.data;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
@@ -10,27 +9,50 @@ import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.node.adapter.verb.EntryProbe;
-import io.walrus.node.adapter.verb.LongPolls;
+import io.walrus.node.adapter.verb.BackupHandlers;
+import io.walrus.node.adapter.verb.CommitHandlers;
+import io.walrus.node.adapter.verb.GroupHandlers;
 import io.walrus.node.adapter.verb.Losses;
+import io.walrus.node.adapter.verb.NamedCursorHandlers;
 import io.walrus.node.adapter.verb.NativeVerbs;
+import io.walrus.node.adapter.verb.OffsetHandlers;
 import io.walrus.node.adapter.verb.Previews;
-import io.walrus.node.adapter.verb.ReplyMemory;
+import io.walrus.node.adapter.verb.ReadHandlers;
+import io.walrus.node.adapter.verb.ReplicaHandlers;
 import io.walrus.node.adapter.verb.RequestHandlers;
+import io.walrus.node.adapter.verb.RetentionHandlers;
+import io.walrus.node.adapter.verb.SetAsideHandlers;
+import io.walrus.node.adapter.verb.SharedCursorHandlers;
+import io.walrus.node.adapter.verb.TopicHandlers;
 import io.walrus.node.adapter.verb.TransactionHandlers;
+import io.walrus.node.adapter.verb.VerbTable;
+import io.walrus.node.adapter.verb.WaitHandlers;
 import io.walrus.node.assembly.maintenance.CursorRepair;
 import io.walrus.node.assembly.maintenance.Maintenance;
 import io.walrus.node.operation.append.AppendRouter;
 import io.walrus.node.operation.append.PartitionTransactions;
 import io.walrus.node.operation.backup.BackupPauses;
+import io.walrus.node.operation.backup.BackupReads;
+import io.walrus.node.operation.backup.Restores;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
+import io.walrus.node.operation.cursor.CursorBounds;
+import io.walrus.node.operation.cursor.CursorSkip;
 import io.walrus.node.operation.cursor.Delegations;
+import io.walrus.node.operation.cursor.NamedCursors;
 import io.walrus.node.operation.cursor.SharedCursors;
 import io.walrus.node.operation.group.Groups;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.operation.read.EntryCounter;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.read.TopicReads;
+import io.walrus.node.operation.routed.EntryProbe;
+import io.walrus.node.operation.routed.LongPolls;
+import io.walrus.node.operation.routed.RoutedDataPlane;
+import io.walrus.node.operation.routed.RoutedGroups;
+import io.walrus.node.operation.routed.RoutedKafkaGroups;
+import io.walrus.node.operation.routed.RoutedOffsets;
+import io.walrus.node.operation.routed.RoutedReads;
+import io.walrus.node.operation.routed.RoutedRemovals;
 import io.walrus.node.operation.topic.TopicChanges;
 import io.walrus.node.operation.transaction.TransactionLinks;
 import io.walrus.node.operation.transaction.Transactions;
@@ -40,7 +62,6 @@ import io.walrus.node.operation.wait.Watches;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.plane.ReaderPositions;
-import io.walrus.node.routing.RoutedDataPlane;
 import io.walrus.node.routing.Router;
 import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.peer.PeerLinks;
@@ -109,6 +130,8 @@ public final class DataPlaneWiring {
     private final Rebalancer rebalancer;
     private final SegmentPacker packer;
     private final Cleaner cleaner;
+    private final RoutedDataPlane.Operations operations;
+    private final WaitHandlers waits;
     private final RequestHandlers handlers;
     private final Router router;
     private final DataPlane dataPlane;
@@ -206,10 +229,18 @@ public final class DataPlaneWiring {
         var changes = new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler);
         this.router =
                 new Router(
-                        metadata, appends, request -> handlers().run(request), options, scheduler);
+                        self.nodeId(),
+                        metadata,
+                        peers,
+                        appends,
+                        waiters,
+                        memory,
+                        this::hurry,
+                        options,
+                        scheduler);
         this.topicReads = new TopicReads(reads);
         var counter = new EntryCounter(topicReads, scheduler);
-        this.dataPlane = new RoutedDataPlane(router, metadata, changes.admin(), counter);
+        this.dataPlane = new RoutedDataPlane(router, metadata, changes, counter, this::operations);
         this.losses = new Losses(metadata);
 
         this.replication =
@@ -320,57 +351,88 @@ public final class DataPlaneWiring {
                         peers,
                         scheduler,
                         waiters,
-                        (wait, ended) -> handlers().longPolls().serveWatch(wait, ended));
+                        (wait, ended) -> waits().serveWatch(wait, ended));
 
         var longPolls =
                 new LongPolls(
                         new EntryProbe(self, metadata, store, peers, cursors, watches, topicReads),
-                        metadata,
                         rollover,
                         groups,
                         router.failing(),
                         waiters,
                         scheduler);
-        this.handlers =
-                new RequestHandlers(
-                        self,
+        var delegations =
+                new Delegations(
                         metadata,
-                        store,
-                        peers,
-                        reads,
-                        counter,
-                        cursors,
-                        new Delegations(
-                                metadata,
-                                router,
-                                dataPlane,
-                                coordinators,
-                                scheduler,
-                                store.syncsEachAppend()),
-                        rollover,
-                        changes,
-                        waiters,
+                        router,
+                        dataPlane,
+                        coordinators,
+                        scheduler,
+                        store.syncsEachAppend());
+        var bounds = new CursorBounds(reads::endOf);
+        var offsets = new RoutedOffsets(metadata, reads, counter);
+        this.operations =
+                new RoutedDataPlane.Operations(
+                        new RoutedReads(metadata, store.reads(), reads, transactions, dataPlane),
+                        offsets,
                         longPolls,
-                        watches,
-                        groups,
-                        committedOffsets,
-                        replication.requests(),
+                        cursors,
+                        new NamedCursors(metadata, bounds, delegations),
                         sizes,
-                        retention,
-                        new Previews(metadata, router, dataPlane, cleaner::preview, scheduler),
+                        new RoutedRemovals(router, metadata, changes, retention, offsets),
+                        new RoutedGroups(metadata, changes, groups, bounds),
+                        new RoutedKafkaGroups(metadata, committedOffsets));
+        NamedCursors named = operations.named();
+        this.waits = new WaitHandlers(metadata, longPolls, watches);
+        var table = new VerbTable();
+        this.handlers = new RequestHandlers(router, table);
+        table.fill(
+                waits,
+                losses,
+                new ReadHandlers(metadata, store.reads(), reads, operations.reads()),
+                new OffsetHandlers(offsets),
+                new SharedCursorHandlers(cursors, new CursorSkip(metadata, cursors, reads, bounds)),
+                new NamedCursorHandlers(named, delegations),
+                new GroupHandlers(
+                        metadata,
+                        groups,
+                        operations.groups(),
+                        waiters,
+                        watches,
+                        handlers,
+                        clockNanos),
+                new CommitHandlers(operations.kafka()),
+                new TransactionHandlers(
+                        transactions,
+                        participants,
+                        partitionTransactions,
+                        dataPlane,
+                        named,
+                        scheduler),
+                new TopicHandlers(dataPlane, store, rollover, changes, operations.removals()),
+                new RetentionHandlers(metadata, changes, retention, operations.removals(), sizes),
+                new Previews(metadata, handlers, dataPlane, cleaner::preview, scheduler),
+                new ReplicaHandlers(replication.requests(), waiters, watches),
+                new SetAsideHandlers(metadata, store.setAside()),
+                new BackupHandlers(
+                        metadata,
+                        new BackupReads(
+                                metadata,
+                                reads,
+                                cursors,
+                                named,
+                                store.reads(),
+                                partitionTransactions),
                         new BackupPauses(
                                 self, metadata, peers, cleaner::pause, transactions::pauseCommits),
-                        partitionTransactions,
-                        new TransactionHandlers(
-                                transactions,
-                                participants,
-                                partitionTransactions,
-                                dataPlane,
-                                scheduler),
-                        new ReplyMemory(memory),
-                        clockNanos);
-
-        this.verbs = new NativeVerbs(router, dataPlane, metadata, changes, handlers, losses, store);
+                        new Restores(
+                                self,
+                                metadata,
+                                store,
+                                peers,
+                                changes::liveNodes,
+                                changes.topicsMax())));
+        this.verbs = new NativeVerbs(router, metadata, handlers, waits);
 
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
@@ -433,8 +495,8 @@ public final class DataPlaneWiring {
     }
 
     /** Returns the named cursors of a partition, with their latest commits. */
-    public Future<Map<String, CursorPosition>> namedCursors(TopicMetadata partition) {
-        return handlers.namedCursors().positions(partition);
+    public CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata partition) {
+        return operations.named().positions(partition);
     }
 
     public NativeVerbs verbs() {
@@ -573,9 +635,21 @@ public final class DataPlaneWiring {
         return store.reads().readableCount(StoredSegment.of(topic, segment.number())) == 0;
     }
 
-    /** The handlers are created last, because groups send their own requests through the router. */
-    private RequestHandlers handlers() {
+    public RequestHandlers handlers() {
         return handlers;
+    }
+
+    /** The operations are created last, because they send their own requests through the router. */
+    private RoutedDataPlane.Operations operations() {
+        return operations;
+    }
+
+    private WaitHandlers waits() {
+        return waits;
+    }
+
+    private void hurry(String partition) {
+        rollover.hurry(partition);
     }
 
     /** The count of a given-up segment says nothing about the copy of a store that has returned. */

@@ -5,6 +5,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TransactionChange;
 import io.walrus.metadata.TransactionCheckpoint.Open;
+import io.walrus.node.operation.read.PeerQuestion;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.segment.Reason;
@@ -105,7 +106,7 @@ final class TransactionHandovers {
         }
         return reads.ask(
                 segment,
-                new TransactionCommand.Unfinished(topic.name(), number),
+                PeerQuestion.verbatim(new TransactionCommand.Unfinished(topic.name(), number)),
                 isForwarded,
                 TransactionJson.toReply(List.of()),
                 () ->

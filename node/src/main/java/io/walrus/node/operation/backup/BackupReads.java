@@ -15,6 +15,7 @@ import io.walrus.node.operation.append.PartitionTransactions;
 import io.walrus.node.operation.append.PartitionTransactions.Cut;
 import io.walrus.node.operation.cursor.NamedCursors;
 import io.walrus.node.operation.cursor.SharedCursors;
+import io.walrus.node.operation.read.PeerQuestion;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.segment.Refusals;
@@ -144,7 +145,6 @@ public final class BackupReads {
     private CompletionStage<Map<String, CursorPosition>> namedCursors(StoredTopic stored) {
         TopicMetadata topic = require(stored, metadata.view());
         return named.positions(topic)
-                .toCompletionStage()
                 .exceptionallyCompose(
                         failure ->
                                 Refusals.of(failure).code() == ErrorCode.GONE
@@ -289,7 +289,12 @@ public final class BackupReads {
                         throw Refusals.noQuorum();
                     }
                     long end = require(segment).count().orElse(Long.MAX_VALUE);
-                    return reads.ask(segment, request, isForwarded, ifEmpty, () -> here.apply(end))
+                    return reads.ask(
+                                    segment,
+                                    PeerQuestion.verbatim(request),
+                                    isForwarded,
+                                    ifEmpty,
+                                    () -> here.apply(end))
                             .thenApply(
                                     reply -> {
                                         // A copy that was deleted meanwhile may look like a hole.

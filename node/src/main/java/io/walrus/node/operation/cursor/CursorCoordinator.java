@@ -1,6 +1,5 @@
 package io.walrus.node.operation.cursor;
 
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
@@ -13,12 +12,12 @@ import io.walrus.node.operation.coordinator.StateMachine;
 import io.walrus.node.operation.topic.StateReplicas;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Scheduler;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -61,31 +60,25 @@ final class CursorCoordinator implements Coordinator {
         }
     }
 
-    /**
-     * Answers with the cursor's place, or with {@code EMPTY} if the view has no such delegation.
-     */
-    Future<Reply> answer(RecordCommand.CursorCall call) {
-        var cursor = new Delegation.Cursor(call.partition(), call.partitionId(), call.name());
-        if (call.delegation() == 0) {
-            return takeOver(cursor).map(Reply.empty());
+    /** Returns the cursor's place, or empty if the view has no such delegation. */
+    CompletionStage<Optional<CursorPosition>> answer(
+            Delegation.Cursor cursor, long number, long offset, boolean releases) {
+        if (number == 0) {
+            return takeOver(cursor).thenApply(tried -> Optional.empty());
         }
-        return find(cursor, call.delegation())
-                .map(
-                        held ->
-                                call.releases() || !isDurable()
-                                        ? held.release()
-                                        : held.advance(call.offset()))
-                .orElseGet(() -> Future.succeededFuture(Reply.empty()));
+        return find(cursor, number)
+                .map(held -> releases || !isDurable() ? held.release() : held.advance(offset))
+                .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
     }
 
-    private Future<?> takeOver(Delegation.Cursor cursor) {
+    private CompletionStage<?> takeOver(Delegation.Cursor cursor) {
         var delegate = new DelegationCommand.DelegateCursor(term.id(), cursor);
         if (!isDurable() || metadata.view().refusalOf(delegate).isPresent()) {
-            return Future.succeededFuture();
+            return CompletableFuture.completedStage(null);
         }
-        return Future.fromCompletionStage(
-                        log.confirmed().thenCompose(works -> metadata.propose(delegate)))
-                .otherwiseEmpty();
+        return log.confirmed()
+                .thenCompose(works -> metadata.propose(delegate))
+                .handle((outcome, failure) -> true);
     }
 
     private boolean isDurable() {

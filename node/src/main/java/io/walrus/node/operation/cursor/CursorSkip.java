@@ -13,11 +13,12 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.read.FirstAppendTime;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.read.TopicReads;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
@@ -50,22 +51,19 @@ public final class CursorSkip {
         this.bounds = bounds;
     }
 
-    /** Completes with the new position, or with the reason why the cursor was not moved. */
-    public CompletionStage<Reply> run(StoredTopic name, Command.Skip skip) {
+    /** Moves the cursor to a position, or else past lost segments, and returns where it is. */
+    public CompletionStage<CursorPosition> run(StoredTopic name, Optional<CursorPosition> to) {
         ClusterMetadata view = metadata.view();
         if (!name.isIn(view)) {
-            return CompletableFuture.completedFuture(Reply.Err.unknownTopic(name.name()));
+            return Refusals.failed(Reply.Err.unknownTopic(name.name()));
         }
         TopicMetadata topic = view.topic(name.name()).orElseThrow();
         return standsAt(view, topic)
                 .thenCompose(
                         at ->
-                                skip.isToNextHeld()
+                                to.isEmpty()
                                         ? moveToNextHeld(view, topic, at)
-                                        : moveTo(
-                                                topic,
-                                                at,
-                                                new CursorPosition(skip.segment(), skip.offset())));
+                                        : moveTo(topic, at, to.get()));
     }
 
     /**
@@ -82,7 +80,7 @@ public final class CursorSkip {
         return cursors.position(StoredTopic.of(topic));
     }
 
-    private CompletionStage<Reply> moveToNextHeld(
+    private CompletionStage<CursorPosition> moveToNextHeld(
             ClusterMetadata view, TopicMetadata topic, CursorPosition at) {
         return nextHeld(view, topic, at).thenCompose(to -> move(topic, to));
     }
@@ -128,24 +126,21 @@ public final class CursorSkip {
                 .exceptionally(unreadable -> false);
     }
 
-    private CompletionStage<Reply> moveTo(
+    private CompletionStage<CursorPosition> moveTo(
             TopicMetadata topic, CursorPosition at, CursorPosition to) {
         if (to.compareTo(at) < 0) {
-            return CompletableFuture.completedFuture(
+            return Refusals.failed(
                     new Reply.Err(
                             ErrorCode.CURSOR_BACK,
                             "the shared cursor of %s is at %s and cannot move back to %s"
                                     .formatted(topic.name(), at, to)));
         }
         return bounds.refusal(topic, to)
-                .thenCompose(
-                        refusal ->
-                                refusal.isPresent()
-                                        ? CompletableFuture.completedFuture(refusal.get())
-                                        : move(topic, to));
+                .thenCompose(NamedCursors::settled)
+                .thenCompose(valid -> move(topic, to));
     }
 
-    private CompletionStage<Reply> move(TopicMetadata topic, CursorPosition to) {
+    private CompletionStage<CursorPosition> move(TopicMetadata topic, CursorPosition to) {
         SegmentMetadata open = topic.lastSegment();
         return metadata.propose(
                         new MetadataCommand.CheckpointCursor(
@@ -153,18 +148,18 @@ public final class CursorSkip {
                 .thenApply(outcome -> reply(topic, to, outcome));
     }
 
-    private static Reply reply(TopicMetadata topic, CursorPosition to, Outcome outcome) {
+    private static CursorPosition reply(TopicMetadata topic, CursorPosition to, Outcome outcome) {
         if (outcome.isApplied()) {
-            return new Reply.Place(to.segment(), to.offset());
+            return to;
         }
         if (outcome instanceof Outcome.Refused refused && isOfAnotherOwner(refused.code())) {
             throw new CursorSource.NotOwnerException(topic.name(), "");
         }
         if (outcome instanceof Outcome.Refused refused
                 && refused.code() == RefusalCode.CURSOR_BEYOND) {
-            return NamedCursors.noSuchPlace(topic, to.toString());
+            throw new RefusedException(NamedCursors.noSuchPlace(topic, to.toString()));
         }
-        return NamedCursors.moved(topic, "(shared)", outcome, "SKIP");
+        throw new RefusedException(NamedCursors.refusal(topic, "(shared)", outcome, "SKIP"));
     }
 
     /** Whether another node has become the owner. */

@@ -1,7 +1,5 @@
 package io.walrus.node.operation.cursor;
 
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
 import io.walrus.metadata.DelegationCommand;
@@ -10,17 +8,20 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.operation.coordinator.StateLog;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * One {@link Delegation} during one term of its coordinator. A reply is the cursor's place, or
- * {@code EMPTY} once the delegation has ended.
+ * empty once the delegation has ended.
  *
  * <p>Any thread may call. The lock guards the mutable fields, and is not held while a reply is
  * sent.
@@ -39,14 +40,18 @@ final class DelegatedCursor {
     private final StateLog log;
 
     /** The commits that are being stored. Each is a request that its connection has counted. */
-    private final Set<Promise<Reply>> writing = new LinkedHashSet<>();
+    private final Set<CompletableFuture<Optional<CursorPosition>>> writing = new LinkedHashSet<>();
+
+    /** The requests that wait for the release, in the order in which they must be repeated. */
+    private final List<CompletableFuture<Optional<CursorPosition>>> releasing = new ArrayList<>();
 
     /** The highest stored offset. It is final once the release has begun. */
     private long offset;
 
     private int idleIntervals;
     private boolean isStalled;
-    private @Nullable Future<Reply> release;
+    private boolean isHeld = true;
+    private boolean isReleased;
 
     DelegatedCursor(
             Delegation delegation,
@@ -68,30 +73,33 @@ final class DelegatedCursor {
     /**
      * Moves the cursor unless it is further ahead. If that cannot be stored, the delegation ends.
      */
-    Future<Reply> advance(long to) {
-        Promise<Reply> reply = Promise.promise();
-        boolean isHeld;
+    CompletionStage<Optional<CursorPosition>> advance(long to) {
+        var reply = new CompletableFuture<Optional<CursorPosition>>();
+        boolean stores;
         synchronized (this) {
-            isHeld = release == null;
+            stores = isHeld;
             if (isHeld && to <= offset) {
                 log.requireCoordinator();
-                return Future.succeededFuture(placeAt(offset));
+                return CompletableFuture.completedStage(placeAt(offset));
             }
             if (isHeld) {
                 idleIntervals = 0;
                 writing.add(reply);
             }
         }
-        if (!isHeld) {
+        if (!stores) {
             return release();
         }
-        Future.fromCompletionStage(log.add(CursorOffsets.encode(Map.of(delegation.number(), to))))
-                .onComplete(stored -> acknowledge(reply, to), failure -> release());
+        Stages.onComplete(
+                log.add(CursorOffsets.encode(Map.of(delegation.number(), to))),
+                stored -> acknowledge(reply, to),
+                failure -> release());
         log.flush();
-        return reply.future();
+        return reply;
     }
 
-    private void acknowledge(Promise<Reply> reply, long to) {
+    @SuppressWarnings("CollectionUndefinedEquality") // Replies are compared by identity.
+    private void acknowledge(CompletableFuture<Optional<CursorPosition>> reply, long to) {
         synchronized (this) {
             if (!writing.remove(reply)) {
                 return;
@@ -107,26 +115,39 @@ final class DelegatedCursor {
      * disk. The commits that are being stored get the same reply, and are then repeated through
      * Raft.
      */
-    Future<Reply> release() {
-        Promise<Reply> ended = Promise.promise();
+    CompletionStage<Optional<CursorPosition>> release() {
+        var ended = new CompletableFuture<Optional<CursorPosition>>();
         synchronized (this) {
-            if (release != null && !release.failed()) {
-                return release;
+            if (isReleased) {
+                return CompletableFuture.completedStage(Optional.empty());
             }
-            release = ended.future();
-            writing.forEach(reply -> ended.future().onComplete(reply));
+            boolean isInFlight = !releasing.isEmpty();
+            isHeld = false;
+            releasing.addAll(writing);
+            releasing.add(ended);
             writing.clear();
+            if (isInFlight) {
+                return ended;
+            }
         }
-        checkpoint(true)
-                .onSuccess(
-                        outcome -> {
-                            if (outcome.isApplied()) {
-                                ended.complete(Reply.empty());
-                            } else {
-                                ended.fail(unconfirmed());
-                            }
-                        });
-        return ended.future();
+        Stages.onSuccess(checkpoint(true), this::endRelease);
+        return ended;
+    }
+
+    private void endRelease(Outcome outcome) {
+        List<CompletableFuture<Optional<CursorPosition>>> replies;
+        synchronized (this) {
+            isReleased = outcome.isApplied();
+            replies = List.copyOf(releasing);
+            releasing.clear();
+        }
+        for (var reply : replies) {
+            if (outcome.isApplied()) {
+                reply.complete(Optional.empty());
+            } else {
+                reply.completeExceptionally(unconfirmed());
+            }
+        }
     }
 
     /**
@@ -137,7 +158,7 @@ final class DelegatedCursor {
         boolean ends;
         synchronized (this) {
             idleIntervals++;
-            ends = release != null || isStalled || idleIntervals > IDLE_INTERVALS_MAX;
+            ends = !isHeld || isStalled || idleIntervals > IDLE_INTERVALS_MAX;
             isStalled = !writing.isEmpty();
         }
         if (ends || known.isEmpty()) {
@@ -147,11 +168,10 @@ final class DelegatedCursor {
         }
     }
 
-    private Future<Outcome> checkpoint(boolean ends) {
-        return Future.fromCompletionStage(
-                metadata.propose(
-                        new DelegationCommand.CheckpointDelegation(
-                                term, delegation.cursor(), delegation.number(), offset(), ends)));
+    private CompletionStage<Outcome> checkpoint(boolean ends) {
+        return metadata.propose(
+                new DelegationCommand.CheckpointDelegation(
+                        term, delegation.cursor(), delegation.number(), offset(), ends));
     }
 
     private RefusedException unconfirmed() {
@@ -161,7 +181,7 @@ final class DelegatedCursor {
                         .formatted(delegation.cursor().name()));
     }
 
-    private Reply placeAt(long at) {
-        return new Reply.Place(delegation.segment(), at);
+    private Optional<CursorPosition> placeAt(long at) {
+        return Optional.of(new CursorPosition(delegation.segment(), at));
     }
 }

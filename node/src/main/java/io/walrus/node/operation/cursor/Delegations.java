@@ -1,6 +1,5 @@
 package io.walrus.node.operation.cursor;
 
-import io.vertx.core.Future;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
@@ -16,14 +15,14 @@ import io.walrus.node.operation.coordinator.Terms;
 import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.node.operation.topic.StateReplicas;
 import io.walrus.node.plane.DataPlane;
-import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.PeerCalls;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,22 +80,26 @@ public final class Delegations {
         Delegation.COORDINATORS.forEach(topic -> terms.keepLoaded(topic, machine));
     }
 
-    /** Answers CURSCALL on the leader of a partition of the internal topic. */
-    public Future<Reply> answer(TopicMetadata topic, RecordCommand.CursorCall call) {
+    /** Moves, reads or releases a cursor on its coordinator. The number 0 starts a delegation. */
+    public CompletionStage<Optional<CursorPosition>> answer(
+            TopicMetadata topic,
+            Delegation.Cursor cursor,
+            long number,
+            long offset,
+            boolean releases) {
         if (topic.kind() != TopicKind.CURSORS) {
-            return Future.failedFuture(
+            return CompletableFuture.failedStage(
                     new RefusedException(
                             ErrorCode.BAD_REQUEST,
                             "expected a partition of %s, got %s"
                                     .formatted(TopicKind.CURSORS_TOPIC, topic.name())));
         }
-        Future<Void> current =
-                metadata.view().mayAppearLater(call.delegation())
-                        ? Future.fromCompletionStage(Refusals.caughtUp(metadata))
-                        : Future.succeededFuture();
-        return current.compose(
-                        ready -> Future.fromCompletionStage(terms.coordinator(topic, machine)))
-                .compose(coordinator -> coordinator.answer(call));
+        CompletionStage<Void> current =
+                metadata.view().mayAppearLater(number)
+                        ? Refusals.caughtUp(metadata)
+                        : CompletableFuture.completedStage(null);
+        return current.thenCompose(ready -> terms.coordinator(topic, machine))
+                .thenCompose(coordinator -> coordinator.answer(cursor, number, offset, releases));
     }
 
     /**
@@ -109,17 +112,15 @@ public final class Delegations {
                 || !completesStreak(cursor)) {
             return;
         }
-        Future<Boolean> exists =
+        CompletionStage<Boolean> exists =
                 view.topic(TopicKind.CURSORS_TOPIC).isPresent()
-                        ? Future.succeededFuture(false)
-                        : Future.fromCompletionStage(
-                                plane.create(
-                                        new NewTopic(
-                                                TopicKind.CURSORS_TOPIC,
-                                                Delegation.COORDINATORS.size(),
-                                                StateReplicas.ofShared(
-                                                        view, TopicKind.CURSORS_TOPIC))));
-        exists.onSuccess(isNew -> call(coordinatorFor(cursor), cursor, 0, 0, false));
+                        ? CompletableFuture.completedStage(false)
+                        : plane.create(
+                                new NewTopic(
+                                        TopicKind.CURSORS_TOPIC,
+                                        Delegation.COORDINATORS.size(),
+                                        StateReplicas.ofShared(view, TopicKind.CURSORS_TOPIC)));
+        Stages.onSuccess(exists, isNew -> call(coordinatorFor(cursor), cursor, 0, 0, false));
     }
 
     private synchronized boolean completesStreak(Delegation.Cursor cursor) {
@@ -157,43 +158,37 @@ public final class Delegations {
      * @return its position afterwards, or empty if the delegation has ended, which the view then
      *     shows
      */
-    Future<Optional<CursorPosition>> advance(Delegation held, long offset) {
+    CompletionStage<Optional<CursorPosition>> advance(Delegation held, long offset) {
         return call(held.coordinator(), held.cursor(), held.number(), offset, false);
     }
 
     /** Ends a delegation, and completes when the view shows that. */
-    Future<?> release(Delegation held) {
+    CompletionStage<?> release(Delegation held) {
         return call(held.coordinator(), held.cursor(), held.number(), 0, true);
     }
 
-    private Future<Optional<CursorPosition>> call(
+    private CompletionStage<Optional<CursorPosition>> call(
             String coordinator,
             Delegation.Cursor cursor,
             long number,
             long offset,
             boolean releases) {
-        var call =
-                new RecordCommand.CursorCall(
-                        coordinator,
-                        cursor.topic(),
-                        cursor.topicId(),
-                        cursor.name(),
-                        number,
-                        offset,
-                        releases);
-        return Future.fromCompletionStage(router.call(call, ReplyCodecs.VERBATIM))
-                .recover(
+        return router.onLeader(
+                        new StoredTopic(coordinator, 0),
+                        PeerCalls.delegatedCursor(coordinator, cursor, number, offset, releases),
+                        topic -> answer(topic, cursor, number, offset, releases))
+                .exceptionallyCompose(
                         failure ->
                                 Refusals.from(failure).code() == ErrorCode.NO_TOPIC
-                                        ? Future.succeededFuture(Reply.empty())
-                                        : Future.failedFuture(failure))
-                .compose(this::positionIn);
+                                        ? CompletableFuture.completedStage(Optional.empty())
+                                        : CompletableFuture.failedStage(failure))
+                .thenCompose(this::catchUpIfEnded);
     }
 
-    private Future<Optional<CursorPosition>> positionIn(Reply reply) {
-        return reply instanceof Reply.Place at
-                ? Future.succeededFuture(Optional.of(new CursorPosition(at.segment(), at.offset())))
-                : Future.fromCompletionStage(Refusals.caughtUp(metadata)).map(Optional.empty());
+    private CompletionStage<Optional<CursorPosition>> catchUpIfEnded(Optional<CursorPosition> at) {
+        return at.isPresent()
+                ? CompletableFuture.completedStage(at)
+                : Refusals.caughtUp(metadata).thenApply(current -> at);
     }
 
     private final class Machine implements StateMachine<Map<Long, Long>, CursorCoordinator> {

@@ -1,7 +1,5 @@
 package io.walrus.node.operation.cursor;
 
-import io.vertx.core.Future;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
 import io.walrus.metadata.MetadataCommand;
@@ -15,14 +13,15 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
-import io.walrus.protocol.Command;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import java.util.List;
+import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 
 /**
@@ -45,206 +44,184 @@ public final class NamedCursors {
         this.delegations = delegations;
     }
 
-    public Future<Reply> position(TopicMetadata topic, Command.Cursor cursor) {
+    public CompletionStage<CursorPosition> position(TopicMetadata topic, String name) {
         return latest(topic)
-                .compose(
+                .thenCompose(
                         now ->
-                                find(Delegation.Cursor.of(now, cursor.name()))
-                                        .map(at -> at.orElse(now.beginning())))
-                .map(at -> new Reply.Place(at.segment(), at.offset()));
+                                find(Delegation.Cursor.of(now, name))
+                                        .thenApply(at -> at.orElse(now.beginning())));
     }
 
-    public Future<Reply> all(TopicMetadata topic) {
-        return latest(topic).compose(this::positions).map(NamedCursors::toJson);
-    }
-
-    private static Reply toJson(Map<String, CursorPosition> cursors) {
-        var json = new JsonObject();
-        cursors.forEach(
-                (name, at) ->
-                        json.put(
-                                name,
-                                JsonObject.of("segment", at.segment(), "offset", at.offset())));
-        return new Reply.Json(json.encode());
+    public CompletionStage<Map<String, CursorPosition>> all(TopicMetadata topic) {
+        return latest(topic).thenCompose(this::positions);
     }
 
     /** Returns the topic after everything that was committed anywhere before. */
-    private Future<TopicMetadata> latest(TopicMetadata topic) {
-        return Future.fromCompletionStage(Refusals.caughtUp(metadata))
-                .map(current -> metadata.view().topic(topic.name()))
-                .compose(
+    private CompletionStage<TopicMetadata> latest(TopicMetadata topic) {
+        return Refusals.caughtUp(metadata)
+                .thenApply(current -> metadata.view().topic(topic.name()))
+                .thenCompose(
                         known ->
                                 known.isPresent()
-                                        ? Future.succeededFuture(known.get())
-                                        : Future.fromCompletionStage(
-                                                Refusals.failed(
-                                                        Reply.Err.unknownTopic(topic.name()))));
+                                        ? CompletableFuture.completedStage(known.get())
+                                        : Refusals.failed(Reply.Err.unknownTopic(topic.name())));
     }
 
     /** Returns the cursors in this node's view, with the latest commits of the delegated ones. */
-    public Future<Map<String, CursorPosition>> positions(TopicMetadata topic) {
-        var asked = new TreeMap<String, Future<Optional<CursorPosition>>>();
+    public CompletionStage<Map<String, CursorPosition>> positions(TopicMetadata topic) {
+        var found = new ConcurrentSkipListMap<String, CursorPosition>();
+        var asked = new ArrayList<CompletionStage<Void>>();
         for (String name : topic.namedCursors().keySet()) {
-            asked.put(name, find(Delegation.Cursor.of(topic, name)));
+            asked.add(
+                    find(Delegation.Cursor.of(topic, name))
+                            .thenAccept(one -> one.ifPresent(at -> found.put(name, at))));
         }
-        return Future.all(List.copyOf(asked.values()))
-                .map(
-                        all -> {
-                            var found = new TreeMap<String, CursorPosition>();
-                            asked.forEach(
-                                    (name, one) ->
-                                            one.result().ifPresent(at -> found.put(name, at)));
-                            return found;
-                        });
+        return Stages.allFailFast(asked).thenApply(all -> found);
     }
 
     /**
      * Once a delegation has ended, the metadata has every commit that was made before this call.
      */
-    private Future<Optional<CursorPosition>> find(Delegation.Cursor cursor) {
+    private CompletionStage<Optional<CursorPosition>> find(Delegation.Cursor cursor) {
         return Delegation.of(metadata.view(), cursor)
                 .map(held -> delegations.advance(held, 0))
-                .orElseGet(() -> Future.succeededFuture(Optional.empty()))
-                .recover(failure -> Future.failedFuture(unchanged(Refusals.from(failure))))
-                .map(at -> at.or(() -> cursor.checkpointIn(metadata.view())));
+                .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()))
+                .exceptionallyCompose(
+                        failure -> CompletableFuture.failedStage(unchanged(Refusals.from(failure))))
+                .thenApply(at -> at.or(() -> cursor.checkpointIn(metadata.view())));
     }
 
     /** Moves a cursor forward; a majority of the nodes has stored it when the answer comes. */
-    public Future<Reply> commit(TopicMetadata topic, Command.Commit commit) {
-        var to = new CursorPosition(commit.segment(), commit.offset());
-        return checked(topic, to).compose(valid -> commit(topic, commit.name(), to, ATTEMPTS_MAX));
+    public CompletionStage<Void> commit(TopicMetadata topic, String name, CursorPosition to) {
+        return checked(topic, to).thenCompose(valid -> commit(topic, name, to, ATTEMPTS_MAX));
     }
 
-    private Future<Reply> commit(
+    private CompletionStage<Void> commit(
             TopicMetadata topic, String name, CursorPosition to, int attempts) {
         if (attempts == 0) {
             return contended(name);
         }
         var cursor = Delegation.Cursor.of(topic, name);
-        Supplier<Future<Reply>> again = () -> commit(topic, name, to, attempts - 1);
+        Supplier<CompletionStage<Void>> again = () -> commit(topic, name, to, attempts - 1);
         Optional<Delegation> held = Delegation.of(metadata.view(), cursor);
         if (held.isPresent()) {
             return held.get().covers(topic, to) && StoredTopic.of(topic).isIn(metadata.view())
                     ? advance(held.get(), to, again)
-                    : delegations.release(held.get()).compose(ended -> again.get());
+                    : delegations.release(held.get()).thenCompose(ended -> again.get());
         }
         var move = new MetadataCommand.CommitCursor(topic.name(), topic.id(), name, to);
-        return Future.fromCompletionStage(metadata.propose(move))
-                .compose(
+        return metadata.propose(move)
+                .thenCompose(
                         outcome -> {
                             if (outcome instanceof Outcome.Applied applied && applied.changed()) {
                                 delegations.onCommitted(cursor);
                             }
                             return isDelegated(outcome)
-                                    ? Future.fromCompletionStage(Refusals.caughtUp(metadata))
-                                            .compose(current -> again.get())
+                                    ? Refusals.caughtUp(metadata)
+                                            .thenCompose(current -> again.get())
                                     : settled(moved(topic, name, outcome, "COMMIT"));
                         });
     }
 
-    private Future<Reply> advance(
-            Delegation held, CursorPosition to, Supplier<Future<Reply>> ifEnded) {
+    private CompletionStage<Void> advance(
+            Delegation held, CursorPosition to, Supplier<CompletionStage<Void>> ifEnded) {
         return delegations
                 .advance(held, to.segment() == held.segment() ? to.offset() : 0)
-                .compose(
+                .thenCompose(
                         at -> {
                             if (at.isEmpty()) {
                                 return ifEnded.get();
                             }
                             return settled(
-                                    at.get().equals(to)
-                                            ? Reply.ok()
-                                            : movedBack(held.cursor().name(), at.get(), to));
+                                    at.filter(place -> !place.equals(to))
+                                            .map(
+                                                    place ->
+                                                            movedBack(
+                                                                    held.cursor().name(),
+                                                                    place,
+                                                                    to)));
                         })
-                .recover(failure -> Future.failedFuture(perhapsStored(Refusals.from(failure))));
+                .exceptionallyCompose(
+                        failure ->
+                                CompletableFuture.failedStage(
+                                        perhapsStored(Refusals.from(failure))));
     }
 
     /** Checks the place for a later commit, and creates the cursor at the start if it is new. */
-    public Future<Void> prepareCommit(TopicMetadata topic, String name, CursorPosition to) {
-        return Future.fromCompletionStage(
-                        bounds.strictRefusal(
-                                StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic), to))
-                .compose(
+    public CompletionStage<Void> prepareCommit(
+            TopicMetadata topic, String name, CursorPosition to) {
+        return bounds.strictRefusal(
+                        StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic), to)
+                .thenCompose(
                         refusal ->
                                 refusal.isPresent()
-                                        ? Future.fromCompletionStage(Refusals.failed(refusal.get()))
+                                        ? Refusals.failed(refusal.get())
                                         : createIfNew(topic, name));
     }
 
-    private Future<Void> createIfNew(TopicMetadata topic, String name) {
+    private CompletionStage<Void> createIfNew(TopicMetadata topic, String name) {
         if (topic.namedCursors().containsKey(name)) {
-            return Future.succeededFuture();
+            return CompletableFuture.completedStage(null);
         }
-        return Future.fromCompletionStage(
-                        metadata.propose(
-                                new MetadataCommand.CommitCursor(
-                                        topic.name(), topic.id(), name, topic.beginning())))
-                .compose(
+        return metadata.propose(
+                        new MetadataCommand.CommitCursor(
+                                topic.name(), topic.id(), name, topic.beginning()))
+                .thenApply(
                         outcome ->
-                                moved(topic, name, outcome, "TXCURSOR") instanceof Reply.Err err
-                                                && err.code() != ErrorCode.CURSOR_BACK
-                                                && !isDelegated(outcome)
-                                        ? Future.fromCompletionStage(Refusals.failed(err))
-                                        : Future.succeededFuture());
+                                moved(topic, name, outcome, "TXCURSOR")
+                                        .filter(err -> !isDelegated(outcome)))
+                .thenCompose(
+                        refusal ->
+                                settled(
+                                        refusal.filter(
+                                                err -> err.code() != ErrorCode.CURSOR_BACK)));
     }
 
     /** Moves a cursor from a given position to another one, back as well. */
-    public Future<Reply> seek(TopicMetadata topic, Command.Seek seek) {
-        var to = new CursorPosition(seek.toSegment(), seek.toOffset());
-        var move =
-                new MetadataCommand.MoveCursor(
-                        topic.name(),
-                        topic.id(),
-                        seek.name(),
-                        new CursorPosition(seek.segment(), seek.offset()),
-                        to);
-        var cursor = Delegation.Cursor.of(topic, seek.name());
+    public CompletionStage<Void> seek(
+            TopicMetadata topic, String name, CursorPosition from, CursorPosition to) {
+        var move = new MetadataCommand.MoveCursor(topic.name(), topic.id(), name, from, to);
+        var cursor = Delegation.Cursor.of(topic, name);
         return checked(topic, to)
-                .compose(valid -> releaseAndPropose(cursor, move, ATTEMPTS_MAX))
-                .compose(outcome -> settled(moved(topic, seek.name(), outcome, "SEEK")));
+                .thenCompose(valid -> releaseAndPropose(cursor, move, ATTEMPTS_MAX))
+                .thenCompose(outcome -> settled(moved(topic, name, outcome, "SEEK")));
     }
 
     /** Deletes a cursor. Deleting one that does not exist succeeds. */
-    public Future<Void> delete(TopicMetadata topic, RecordCommand.DeleteCursor request) {
-        var delete = new OperationsCommand.DeleteCursor(topic.name(), topic.id(), request.name());
-        return releaseAndPropose(Delegation.Cursor.of(topic, request.name()), delete, ATTEMPTS_MAX)
-                .compose(
+    public CompletionStage<Void> delete(TopicMetadata topic, String name) {
+        var delete = new OperationsCommand.DeleteCursor(topic.name(), topic.id(), name);
+        return releaseAndPropose(Delegation.Cursor.of(topic, name), delete, ATTEMPTS_MAX)
+                .thenCompose(
                         outcome ->
                                 outcome.isApplied()
-                                        ? Future.succeededFuture()
-                                        : Future.fromCompletionStage(
-                                                Refusals.failed(
-                                                        Refusals.ofNewFeature(
-                                                                outcome,
-                                                                "it is safe to repeat CURSDEL"))));
+                                        ? CompletableFuture.completedStage(null)
+                                        : Refusals.failed(
+                                                Refusals.ofNewFeature(
+                                                        outcome, "it is safe to repeat CURSDEL")));
     }
 
-    private Future<Outcome> releaseAndPropose(
+    private CompletionStage<Outcome> releaseAndPropose(
             Delegation.Cursor cursor, MetadataCommand change, int attempts) {
         if (attempts == 0) {
             return contended(cursor.name());
         }
-        Supplier<Future<Outcome>> again = () -> releaseAndPropose(cursor, change, attempts - 1);
+        Supplier<CompletionStage<Outcome>> again =
+                () -> releaseAndPropose(cursor, change, attempts - 1);
         Optional<Delegation> held = Delegation.of(metadata.view(), cursor);
         if (held.isPresent()) {
-            return delegations.release(held.get()).compose(ended -> again.get());
+            return delegations.release(held.get()).thenCompose(ended -> again.get());
         }
-        return Future.fromCompletionStage(Upgrades.propose(metadata, change))
-                .compose(
+        return Upgrades.propose(metadata, change)
+                .thenCompose(
                         outcome ->
                                 isDelegated(outcome)
-                                        ? Future.fromCompletionStage(Refusals.caughtUp(metadata))
-                                                .compose(current -> again.get())
-                                        : Future.succeededFuture(outcome));
+                                        ? Refusals.caughtUp(metadata)
+                                                .thenCompose(current -> again.get())
+                                        : CompletableFuture.completedStage(outcome));
     }
 
-    private Future<Void> checked(TopicMetadata topic, CursorPosition to) {
-        return Future.fromCompletionStage(bounds.refusal(topic, to))
-                .compose(
-                        refusal ->
-                                refusal.isPresent()
-                                        ? Future.fromCompletionStage(Refusals.failed(refusal.get()))
-                                        : Future.succeededFuture());
+    private CompletionStage<Void> checked(TopicMetadata topic, CursorPosition to) {
+        return bounds.refusal(topic, to).thenCompose(NamedCursors::settled);
     }
 
     private static boolean isDelegated(Outcome outcome) {
@@ -252,10 +229,10 @@ public final class NamedCursors {
                 && refused.code() == RefusalCode.WRONG_STATE;
     }
 
-    private static Future<Reply> settled(Reply reply) {
-        return reply instanceof Reply.Err err
-                ? Future.fromCompletionStage(Refusals.failed(err))
-                : Future.succeededFuture(reply);
+    static CompletionStage<Void> settled(Optional<Reply.Err> refusal) {
+        return refusal.isPresent()
+                ? Refusals.failed(refusal.get())
+                : CompletableFuture.completedStage(null);
     }
 
     /** A coordinator may have stored the commit before its delegation ended. */
@@ -272,8 +249,8 @@ public final class NamedCursors {
                 : cause;
     }
 
-    private static <T> Future<T> contended(String cursor) {
-        return Future.failedFuture(
+    private static <T> CompletionStage<T> contended(String cursor) {
+        return CompletableFuture.failedStage(
                 Reason.STALE_VIEW.refusal(
                         "the coordinator of cursor " + cursor + " keeps changing; try again"));
     }
@@ -292,11 +269,15 @@ public final class NamedCursors {
                         .formatted(place, topic.name()));
     }
 
-    /** The reply to a request that moves a cursor. */
-    static Reply moved(TopicMetadata topic, String cursor, Outcome outcome, String verb) {
-        if (outcome.isApplied()) {
-            return Reply.ok();
-        }
+    /** Why a proposal has not moved a cursor; empty if it has. */
+    static Optional<Reply.Err> moved(
+            TopicMetadata topic, String cursor, Outcome outcome, String verb) {
+        return outcome.isApplied()
+                ? Optional.empty()
+                : Optional.of(refusal(topic, cursor, outcome, verb));
+    }
+
+    static Reply.Err refusal(TopicMetadata topic, String cursor, Outcome outcome, String verb) {
         if (outcome instanceof Outcome.Refused refused) {
             if (refused.code() == RefusalCode.CURSOR_MOVED) {
                 return new Reply.Err(

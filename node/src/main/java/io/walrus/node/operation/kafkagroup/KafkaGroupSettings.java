@@ -1,20 +1,18 @@
 package io.walrus.node.operation.kafkagroup;
 
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.KafkaCommand;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configs that are set on a Kafka group. Clients ask any broker for them, which asks the
@@ -30,26 +28,13 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
     /** Configs never expire, and one reply lists all groups of a partition that have some. */
     static final int GROUPS_MAX = 2_000;
 
-    /** Asks for the settings of a group after some changes. */
-    public static KafkaCommand.KafkaConfigs request(
-            String partition, String group, List<StateRecord.Config> changes) {
-        var values = new JsonObject();
-        changes.forEach(change -> values.put(change.name(), change.value()));
-        Buffer entry = new JsonObject().put("group", group).put("changes", values).toBuffer();
-        return new KafkaCommand.KafkaConfigs(partition, List.of(entry));
-    }
+    /** New values for some configs of a group. A null value deletes its config. */
+    public record Change(String group, Map<String, @Nullable String> values) {
 
-    /** Asks for the groups that have configs. */
-    public static KafkaCommand.KafkaConfigs listRequest(String partition) {
-        return new KafkaCommand.KafkaConfigs(partition, List.of(Buffer.buffer("{}")));
-    }
-
-    /** Returns whether a request is for {@link #list} instead of {@link #apply}. */
-    public static boolean asksForList(KafkaCommand.KafkaConfigs request) {
-        try {
-            return parse(request.entries().get(0)).getValue("group") == null;
-        } catch (RefusedException malformed) {
-            return false;
+        public static Change of(String group, List<StateRecord.Config> configs) {
+            var values = new LinkedHashMap<String, @Nullable String>();
+            configs.forEach(config -> values.put(config.name(), config.value()));
+            return new Change(group, values);
         }
     }
 
@@ -60,17 +45,21 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
 
     /** Answers on the coordinator, once the changes and all earlier ones are stored. */
     public static CompletionStage<KafkaGroupSettings> apply(
-            KafkaCommand.KafkaConfigs request,
+            Change change,
             StoredOffsets stored,
             KafkaGroupReports reports,
             MetadataService metadata) {
-        JsonObject json = parse(request.entries().get(0));
-        String group = json.getString("group");
+        String group = change.group();
         OffsetsState state = stored.state();
-        JsonObject values = json.getJsonObject("changes", new JsonObject());
+
         return stored.confirmed()
                 .thenCompose(
-                        before -> store(group, changesIn(values, group, state), stored, metadata))
+                        before ->
+                                store(
+                                        group,
+                                        changesIn(change.values(), group, state),
+                                        stored,
+                                        metadata))
                 .thenCompose(done -> reports.topicsOf(stored, group))
                 .thenApply(
                         topics ->
@@ -78,22 +67,12 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
                                         state.configsOf(group), List.copyOf(topics)));
     }
 
-    private static JsonObject parse(Buffer entry) {
-        try {
-            return new JsonObject(entry);
-        } catch (DecodeException malformed) {
-            throw new RefusedException(
-                    ErrorCode.BAD_REQUEST, "expected a JSON object as the entry of KCONFIG");
-        }
-    }
-
     private static List<StateRecord> changesIn(
-            JsonObject values, String group, OffsetsState state) {
+            Map<String, @Nullable String> values, String group, OffsetsState state) {
         Map<String, String> stored = state.configsOf(group);
-        return values.fieldNames().stream()
-                .filter(name -> !Objects.equals(values.getString(name), stored.get(name)))
-                .<StateRecord>map(
-                        name -> new StateRecord.Config(group, name, values.getString(name)))
+        return values.keySet().stream()
+                .filter(name -> !Objects.equals(values.get(name), stored.get(name)))
+                .<StateRecord>map(name -> new StateRecord.Config(group, name, values.get(name)))
                 .toList();
     }
 

@@ -22,9 +22,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -250,16 +248,16 @@ public final class SegmentReader {
      * Has a replica answer a request about a segment. The last one that is tried gets the full RPC
      * timeout, because the request may have to read the whole segment.
      *
-     * @param ifEmpty the reply for a segment that was sealed without entries; its leader may have
+     * @param ifEmpty the answer for a segment that was sealed without entries; its leader may have
      *     left the cluster and is not asked
      * @param here answers from this node's copy
      */
-    public CompletionStage<Reply> ask(
+    public <T> CompletionStage<T> ask(
             StoredSegment segment,
-            Command.OnTopic request,
+            PeerQuestion<T> question,
             boolean isForwarded,
-            Reply ifEmpty,
-            Supplier<CompletionStage<Reply>> here) {
+            T ifEmpty,
+            Supplier<CompletionStage<T>> here) {
         ClusterMetadata view = metadata.view();
         Optional<SegmentMetadata> known = segment.knownIn(view);
         if (known.isEmpty()) {
@@ -273,13 +271,8 @@ public final class SegmentReader {
                 segment,
                 known.get(),
                 isForwarded,
-                () ->
-                        answerHere(
-                                segment,
-                                known.get(),
-                                here,
-                                reply -> !(reply instanceof Reply.Batch)),
-                (node, isLast) -> askPeer(node, segment, request, isLast));
+                () -> answerHere(segment, known.get(), here, question.isEnd()),
+                (node, isLast) -> question.ask(peers, node, segment, isLast));
     }
 
     /**
@@ -298,7 +291,7 @@ public final class SegmentReader {
         StoredSegment segment = StoredSegment.find(view, id).orElseThrow();
         // A node with a newer view may have merged later segments into this one.
         long end = known.get().count().orElse(Long.MAX_VALUE);
-        var request = new Command.PlaceIn(id.topic(), id.number(), epochMillis);
+        PeerQuestion<Long> question = PeerQuestion.offsetAt(id, epochMillis);
         return atFirstReplica(
                 view,
                 segment,
@@ -306,8 +299,8 @@ public final class SegmentReader {
                 isForwarded,
                 () -> offsetHere(segment, known.get(), epochMillis),
                 (node, isLast) ->
-                        askPeer(node, segment, request, false)
-                                .thenApply(reply -> Math.min(end, ((Reply.Place) reply).offset())));
+                        question.ask(peers, node, segment, false)
+                                .thenApply(offset -> Math.min(end, offset)));
     }
 
     private CompletionStage<Long> offsetHere(
@@ -370,7 +363,7 @@ public final class SegmentReader {
 
     /** A request to one other replica. */
     @FunctionalInterface
-    private interface PeerCall<T> {
+    private interface AtPeer<T> {
         CompletionStage<T> at(NodeMetadata node, boolean isLast);
     }
 
@@ -380,7 +373,7 @@ public final class SegmentReader {
             SegmentMetadata known,
             boolean isForwarded,
             Supplier<CompletionStage<T>> here,
-            PeerCall<T> there) {
+            AtPeer<T> there) {
         if (known.isLost(view)) {
             return CompletableFuture.failedFuture(
                     new RefusedException(ReadErrors.lost(segment.id(), known)));
@@ -424,7 +417,7 @@ public final class SegmentReader {
             StoredSegment segment,
             List<Integer> replicas,
             Supplier<CompletionStage<T>> here,
-            PeerCall<T> there) {
+            AtPeer<T> there) {
         boolean isLast = replicas.size() == 1;
         CompletionStage<T> answer =
                 replicas.get(0) == self.nodeId()
@@ -453,13 +446,6 @@ public final class SegmentReader {
                                     here,
                                     there);
                 });
-    }
-
-    private CompletionStage<Reply> askPeer(
-            NodeMetadata node, StoredSegment segment, Command.OnTopic request, boolean isPatient) {
-        var pinned = new PinnedCommand(segment.topic().id(), 0, request);
-        return (isPatient ? peers.ask(node, pinned) : peers.askBriefly(node, pinned))
-                .thenApply(reply -> PeerReads.unlessRefused(segment, reply));
     }
 
     /**

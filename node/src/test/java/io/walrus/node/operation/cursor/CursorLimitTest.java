@@ -37,7 +37,7 @@ class CursorLimitTest {
         Outcome outcome = state.apply(commit(topic, "mail")).outcome();
 
         assertThat(NamedCursors.moved(topic, "mail", outcome, "COMMIT"))
-                .isEqualTo(
+                .contains(
                         new Reply.Err(
                                 ErrorCode.BAD_REQUEST,
                                 "cannot create cursor mail of events: there can be at most 1000 named cursors of a topic; reuse an existing cursor, or remove one with 'walrus cursor delete'"));

@@ -157,7 +157,7 @@ final class GroupRightsTest {
     private List<String> topicsForConfigs() {
         var offsets = broker.node.offsets;
         var stored = offsets.stored(PARTITION).toCompletableFuture().join();
-        var request = KafkaGroupSettings.request("offsets", GROUP, List.of());
+        var request = KafkaGroupSettings.Change.of(GROUP, List.of());
         return KafkaGroupSettings.apply(request, stored, offsets.reports(), broker.node.metadata)
                 .toCompletableFuture()
                 .join()

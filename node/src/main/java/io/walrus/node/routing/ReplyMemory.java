@@ -1,24 +1,17 @@
-package io.walrus.node.adapter.verb;
+package io.walrus.node.routing;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.node.routing.Answer;
-import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.NodeMemory.Use;
 import io.walrus.node.task.Reservation;
-import io.walrus.protocol.BackupCommand;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.PlacedRead;
-import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
-import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 
 /**
  * Reserves the memory of a reply before its entries are read.
@@ -61,16 +54,12 @@ public final class ReplyMemory {
      * How many of a connection's pipelined reads may start together: at least one, and as many as
      * are likely to get replies of full length. This limits what a client holds if it stalls.
      */
-    public static int readsToStart(List<Request> reads, NodeMemory memory) {
+    public static int readsToStart(
+            List<Request> reads, ToIntFunction<Request> bytesAsked, NodeMemory memory) {
         long left = bytesForFullReplies(memory.budget(Use.REPLIES));
         int count = 0;
         while (count < reads.size() && left > 0) {
-            // Successive GETs are served as one request, so they need no reservation each.
-            int asked =
-                    reads.get(count) instanceof Command command
-                                    && !(command.unpinned() instanceof Command.Get)
-                            ? bytesAskedBy(command.unpinned())
-                            : 0;
+            int asked = bytesAsked.applyAsInt(reads.get(count));
             left -= asked == 0 ? SHORT_REPLY_BYTES : Math.max(asked, memory.entryBytesMax());
             count += left < 0 ? 0 : 1;
         }
@@ -78,29 +67,30 @@ public final class ReplyMemory {
     }
 
     /** Runs a request once there is memory for its reply, possibly with a lower byte limit. */
-    void admit(RoutedRequest request, Consumer<RoutedRequest> handler) {
-        int asked = bytesAskedBy(request.command());
+    void admit(RoutedRequest request, ReplySize size, Consumer<RoutedRequest> handler) {
+        int asked = size.askedBy(request.command());
         int capped = (int) Math.min(asked, budget.limitBytes() / 4);
         if (asked == 0 || request.answer() instanceof Attempt) {
             handler.accept(request);
         } else if (request.isForwarded()) {
             // The other node has reserved memory for it, and must not wait for this node's clients.
-            handler.accept(request.with(limited(request.command(), capped), request.answer()));
+            handler.accept(request.with(size.limit(request.command(), capped), request.answer()));
         } else if (request.command().waitMillis() > 0) {
             // Each attempt of a TAKE that waits is admitted separately.
             handler.accept(request);
         } else {
-            reserve(request, capped, handler);
+            reserve(request, size, capped, handler);
         }
     }
 
-    private void reserve(RoutedRequest request, int asked, Consumer<RoutedRequest> handler) {
+    private void reserve(
+            RoutedRequest request, ReplySize size, int asked, Consumer<RoutedRequest> handler) {
         int allowed =
                 (int) Math.min(asked, Math.max(SHORT_REPLY_BYTES, bytesForFullReplies(budget)));
         // A reply has at least one entry, however large.
         long bytes = Math.max(allowed, memory.entryBytesMax());
-        var attempt = new Attempt(request, bytes, () -> reserve(request, asked, handler));
-        RoutedRequest reserved = request.with(limited(request.command(), allowed), attempt);
+        var attempt = new Attempt(request, bytes, () -> reserve(request, size, asked, handler));
+        RoutedRequest reserved = request.with(size.limit(request.command(), allowed), attempt);
         if (attempt.reservation.tryAdd(bytes)) {
             attempt.start(reserved, handler);
             return;
@@ -119,89 +109,6 @@ public final class ReplyMemory {
 
     private static long bytesForFullReplies(MemoryBudget budget) {
         return budget.limitBytes() / 2 - budget.usedBytes();
-    }
-
-    /** The byte limit of a request; 1 if it asks for one entry, and 0 if it asks for none. */
-    private static int bytesAskedBy(Command command) {
-        if (command instanceof Command.Read read) {
-            return read.maxBytes();
-        } else if (command instanceof Command.ReadTimed read) {
-            return read.maxBytes();
-        } else if (command instanceof RecordCommand.Read read) {
-            return read.maxBytes();
-        } else if (command instanceof PlacedRead read) {
-            return read.maxBytes();
-        } else if (command instanceof TransactionCommand.ReadPast past) {
-            return past.read().maxBytes();
-        } else if (command instanceof GenerationCommand.Read read) {
-            return read.maxBytes();
-        } else if (command instanceof BackupCommand.Dump dump) {
-            return dump.maxBytes();
-        } else if (command instanceof BackupCommand.DumpCompacted compacted) {
-            return compacted.dump().maxBytes();
-        } else if (command instanceof GroupCommand.TakeRecords records) {
-            return records.take().maxBytes();
-        } else if (command instanceof RecordCommand.Get get) {
-            return get.maxBytes();
-        } else if (command instanceof Command.GetBatch get) {
-            return get.maxBytes();
-        } else if (command instanceof Command.GetCounted get) {
-            return get.maxBytes();
-        } else if (command instanceof GroupCommand.Take take) {
-            return take.maxBytes();
-        }
-        return command instanceof Command.Get
-                        || command instanceof Command.Peek
-                        || command instanceof Command.Fetch
-                        || command instanceof BackupCommand.Digest
-                ? 1
-                : 0;
-    }
-
-    private static Command.OnTopic limited(Command.OnTopic command, int bytes) {
-        if (bytes >= bytesAskedBy(command)) {
-            return command;
-        } else if (command instanceof Command.Read read) {
-            return new Command.Read(read.topic(), read.segment(), read.offset(), bytes);
-        } else if (command instanceof Command.ReadTimed read) {
-            return new Command.ReadTimed(read.topic(), read.segment(), read.offset(), bytes);
-        } else if (command instanceof BackupCommand.Dump dump) {
-            return new BackupCommand.Dump(dump.topic(), dump.segment(), dump.offset(), bytes);
-        } else if (command instanceof BackupCommand.DumpCompacted compacted) {
-            return new BackupCommand.DumpCompacted(
-                    (BackupCommand.Dump) limited(compacted.dump(), bytes), compacted.generation());
-        } else if (command instanceof RecordCommand.Read read) {
-            return new RecordCommand.Read(read.topic(), read.segment(), read.offset(), bytes);
-        } else if (command instanceof PlacedRead read) {
-            return new PlacedRead(read.topic(), read.segment(), read.offset(), bytes);
-        } else if (command instanceof TransactionCommand.ReadPast past) {
-            return new TransactionCommand.ReadPast(
-                    (PlacedRead) limited(past.read(), bytes), past.skipped());
-        } else if (command instanceof GenerationCommand.Read read) {
-            return new GenerationCommand.Read(
-                    read.topic(),
-                    read.segment(),
-                    read.generation(),
-                    read.offset(),
-                    bytes,
-                    read.reach());
-        } else if (command instanceof GroupCommand.TakeRecords records) {
-            return new GroupCommand.TakeRecords((GroupCommand.Take) limited(records.take(), bytes));
-        } else if (command instanceof RecordCommand.Get get) {
-            return new RecordCommand.Get(get.topic(), get.maxEntries(), bytes);
-        } else if (command instanceof Command.GetBatch get) {
-            return new Command.GetBatch(get.topic(), get.maxEntries(), bytes);
-        } else if (command instanceof Command.GetCounted get) {
-            return new Command.GetCounted(get.topic(), get.maxEntries(), bytes);
-        }
-        var take = (GroupCommand.Take) command;
-        return new GroupCommand.Take(
-                take.topic(),
-                take.group(),
-                take.maxEntries(),
-                bytes,
-                take.holdMillis(),
-                take.waitMillis());
     }
 
     private static List<Buffer> entriesOf(Reply reply) {

@@ -1,4 +1,4 @@
-package io.walrus.node.adapter.verb;
+package io.walrus.node.operation.routed;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
@@ -17,16 +17,16 @@ import io.walrus.node.operation.read.FirstAppendTime;
 import io.walrus.node.operation.read.ReadErrors;
 import io.walrus.node.operation.read.TopicReads;
 import io.walrus.node.operation.wait.Watches;
+import io.walrus.node.routing.PeerCalls;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.RecordSink;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
@@ -48,7 +48,11 @@ public final class EntryProbe {
      * @param isForwarded whether another node asks, for which no third one is asked
      * @param isLast whether the request's time is up, so that only the leader's reply counts
      */
-    record Check(StoredTopic partition, Command.Wait place, boolean isForwarded, boolean isLast) {}
+    record Check(LongPolls.Awaited place, boolean isForwarded, boolean isLast) {
+        StoredTopic partition() {
+            return place.partition();
+        }
+    }
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -75,11 +79,11 @@ public final class EntryProbe {
         this.watches = watches;
     }
 
-    /** OK if there is an entry, EMPTY if there is none yet, NO_LEADER if that is unknown. */
-    CompletionStage<Reply> run(Check check) {
+    /** Returns whether there is an entry, and fails with NO_LEADER if that is unknown. */
+    CompletionStage<Boolean> run(Check check) {
         TopicMetadata topic = check.partition().knownIn(metadata.view()).orElse(null);
         if (topic == null) {
-            return done(Reply.Err.unknownTopic(check.place().topic()));
+            return Refusals.failed(Reply.Err.unknownTopic(check.partition().name()));
         }
         return check.place().isAtSharedCursor()
                 ? atSharedCursor(check, topic)
@@ -94,35 +98,36 @@ public final class EntryProbe {
                 .isPresent();
     }
 
-    private CompletionStage<Reply> atSharedCursor(Check check, TopicMetadata topic) {
+    private CompletionStage<Boolean> atSharedCursor(Check check, TopicMetadata topic) {
         int leader = topic.lastSegment().leaderNode();
         if (leader != self.nodeId()) {
             return elsewhere(check, leader, 0, 0);
         }
-        var found = new CompletableFuture<Reply>();
+        var found = new CompletableFuture<Boolean>();
         cursors.of(check.partition()).read(SharedCursor.Read.peek(new Peek(found)));
         return found;
     }
 
-    private CompletionStage<Reply> atPlace(Check check, TopicMetadata topic) {
-        Command.Wait wait = check.place();
+    private CompletionStage<Boolean> atPlace(Check check, TopicMetadata topic) {
+        LongPolls.Awaited wait = check.place();
         if (topic.isRemoved(wait.segment())) {
-            return done(Reply.ok());
+            return done(true);
         }
         Optional<SegmentMetadata> known = topic.partFrom(wait.segment()).map(SegmentPart::segment);
         if (known.isEmpty()) {
             // A later segment has no entries for as long as the last one is open.
             return atEndOf(check, topic, topic.lastSegment(), Long.MAX_VALUE)
-                    .thenApply(
-                            reply ->
-                                    reply instanceof Reply.Ok
+                    .thenCompose(
+                            hasEntry ->
+                                    hasEntry
                                             ? unknown(
                                                     "this node has not seen the topic's latest segment yet")
-                                            : reply);
+                                            : done(false));
         }
         SegmentMetadata segment = known.get();
         if (segment.isLost(metadata.view()) && segment.loss() != Loss.SKIPPED) {
-            return done(ReadErrors.lost(new SegmentId(topic.name(), segment.number()), segment));
+            return Refusals.failed(
+                    ReadErrors.lost(new SegmentId(topic.name(), segment.number()), segment));
         }
         if (topic.transactions().isPresent()
                 && (segment.state() == SegmentState.SEALED
@@ -130,11 +135,11 @@ public final class EntryProbe {
                         : segment.leaderNode() == self.nodeId())) {
             // Another node must not be kept waiting for a third one that holds the segment.
             return check.isForwarded() && segment.state() == SegmentState.SEALED
-                    ? done(unknown("segment %d has been sealed".formatted(segment.number())))
+                    ? unknown("segment %d has been sealed".formatted(segment.number()))
                     : byReading(topic, new CursorPosition(wait.segment(), wait.offset()));
         }
         return segment.state() == SegmentState.SEALED
-                ? done(Reply.ok())
+                ? done(true)
                 : atEndOf(
                         check,
                         topic,
@@ -143,73 +148,74 @@ public final class EntryProbe {
     }
 
     /** Markers and uncommitted records take offsets, so a count cannot show what is readable. */
-    private CompletionStage<Reply> byReading(TopicMetadata topic, CursorPosition place) {
+    private CompletionStage<Boolean> byReading(TopicMetadata topic, CursorPosition place) {
         return reads.read(topic, place, new FirstAppendTime(RecordSink.Isolation.COMMITTED))
                 .thenApply(
-                        result ->
-                                result.count() == 0 && result.next().segment() == place.segment()
-                                        ? Reply.empty()
-                                        : Reply.ok());
+                        result -> result.count() > 0 || result.next().segment() != place.segment());
     }
 
-    private CompletionStage<Reply> atEndOf(
+    private CompletionStage<Boolean> atEndOf(
             Check check, TopicMetadata topic, SegmentMetadata segment, long offset) {
         if (segment.leaderNode() != self.nodeId()) {
             return elsewhere(check, segment.leaderNode(), segment.number(), offset);
         }
         StoredSegment held = StoredSegment.of(topic, segment.number());
         if (offset < store.reads().readableCount(held)) {
-            return done(Reply.ok());
+            return done(true);
         }
-        return done(
-                store.writers().isTopicEnd(held, segment.epoch())
-                        ? Reply.empty()
-                        : unknown(
-                                "node %d does not hold the lease of %s"
-                                        .formatted(self.nodeId(), held)));
+        return store.writers().isTopicEnd(held, segment.epoch())
+                ? done(false)
+                : unknown("node %d does not hold the lease of %s".formatted(self.nodeId(), held));
     }
 
-    private CompletionStage<Reply> elsewhere(Check check, int nodeId, int segment, long offset) {
-        String name = check.place().topic();
+    private CompletionStage<Boolean> elsewhere(Check check, int nodeId, int segment, long offset) {
+        String name = check.partition().name();
         Optional<NodeMetadata> node = metadata.view().node(nodeId);
         if (check.isForwarded() || node.isEmpty()) {
-            return done(unknown("node " + nodeId + " leads the topic"));
+            return unknown("node " + nodeId + " leads the topic");
         }
         if (!check.isLast() && watches.isWatching(nodeId, name, segment, offset)) {
-            return done(Reply.empty());
+            return done(false);
         }
-        var once = new Command.Wait(name, segment, offset, 0);
-        return peers.askBriefly(node.get(), new PinnedCommand(check.partition().id(), 0, once))
+        return PeerCalls.awaitEntry(name, segment, offset, 0)
+                .pinned(check.partition(), 0)
+                .askBriefly(peers, node.get())
+                .exceptionallyCompose(EntryProbe::unknownUnlessGone)
                 .thenApply(
-                        reply -> {
-                            if (reply instanceof Reply.Empty && !check.isLast()) {
+                        hasEntry -> {
+                            if (!hasEntry && !check.isLast()) {
                                 watches.watch(nodeId, name, segment, offset);
                             }
-                            return reply instanceof Reply.Err err && err.code() != ErrorCode.GONE
-                                    ? unknown(err.message())
-                                    : reply;
+                            return hasEntry;
                         });
     }
 
-    private static CompletionStage<Reply> done(Reply reply) {
-        return CompletableFuture.completedFuture(reply);
+    private static CompletionStage<Boolean> unknownUnlessGone(Throwable failure) {
+        RefusedException refusal = Refusals.from(failure);
+        return refusal.code() == ErrorCode.GONE
+                ? CompletableFuture.failedStage(refusal)
+                : unknown(refusal.message());
     }
 
-    private static Reply unknown(String why) {
-        return Reason.PEER_UNAVAILABLE
-                .refusal("cannot determine whether there is a new entry: " + why)
-                .reply();
+    private static CompletionStage<Boolean> done(boolean hasEntry) {
+        return CompletableFuture.completedFuture(hasEntry);
+    }
+
+    private static CompletionStage<Boolean> unknown(String why) {
+        return CompletableFuture.failedStage(
+                Reason.PEER_UNAVAILABLE.refusal(
+                        "cannot determine whether there is a new entry: " + why));
     }
 
     /** Checks whether GET would return an entry now. It does not wait for a frozen cursor. */
-    private record Peek(CompletableFuture<Reply> found) implements SharedCursor.Reader {
+    private record Peek(CompletableFuture<Boolean> found) implements SharedCursor.Reader {
 
         @Override
         public void done(List<Buffer> entries, Throwable failure) {
             if (failure != null) {
-                found.complete(Refusals.of(failure));
+                found.completeExceptionally(failure);
             } else {
-                found.complete(entries.isEmpty() ? Reply.empty() : Reply.ok());
+                found.complete(!entries.isEmpty());
             }
         }
 

@@ -1,14 +1,12 @@
-package io.walrus.node.adapter.verb;
+package io.walrus.node.operation.routed;
 
-import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.operation.routed.LongPolls.Awaited;
+import io.walrus.node.operation.routed.LongPolls.Found;
 import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.operation.wait.Waiters.Event;
-import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
@@ -18,7 +16,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,26 +30,24 @@ import org.jspecify.annotations.Nullable;
  */
 final class LongPoll {
 
-    /** The reply of a partition that has an entry or an error. */
-    record Found(int partition, Reply reply) {}
-
     /** A shared cursor moves back without a signal if its position could not be stored. */
     private static final long CURSOR_CHECK_NANOS = 5_000_000_000L;
 
     private final EntryProbe probe;
     private final Waiters waiters;
     private final Scheduler clock;
-    private final RoutedRequest request;
+    private final boolean isForwarded;
+    private final BooleanSupplier isAbandoned;
     private final long deadlineNanos;
 
     /** When it stops waiting for a node that can answer. */
     private final long leaderDeadlineNanos;
 
-    private final Function<List<Found>, Reply> wording;
+    private final CompletableFuture<List<Found>> result = new CompletableFuture<>();
     private final Waiters.Waiter waiter;
     private final List<Place> places = new ArrayList<>();
     private final List<Found> found = new ArrayList<>();
-    private BooleanSupplier isOver = () -> false;
+
     private int settled;
     private int unchecked;
 
@@ -63,28 +58,24 @@ final class LongPoll {
             EntryProbe probe,
             Waiters waiters,
             Scheduler clock,
-            RoutedRequest request,
+            int millis,
             long leaderDeadlineNanos,
-            Function<List<Found>, Reply> wording) {
+            boolean isForwarded,
+            BooleanSupplier isAbandoned) {
         this.probe = probe;
         this.waiters = waiters;
         this.clock = clock;
-        this.request = request;
-        this.deadlineNanos =
-                clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.command().waitMillis());
+        this.isForwarded = isForwarded;
+        this.isAbandoned = isAbandoned;
+        this.deadlineNanos = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         this.leaderDeadlineNanos = leaderDeadlineNanos;
-        this.wording = wording;
+
         this.waiter = waiters.add(this::wake);
     }
 
-    /** Adds a place before the start. Its last reply also goes to {@code outcome}. */
-    void add(TopicMetadata partition, Command.Wait wait, Consumer<Reply> outcome) {
-        places.add(new Place(partition, wait, outcome));
-    }
-
-    /** Ends the request soon after a condition holds, as if its client had disconnected. */
-    void endsWhen(BooleanSupplier condition) {
-        isOver = condition;
+    /** Adds a place before the start. Its final error, or null, goes to {@code outcome}. */
+    void add(Awaited wait, Consumer<Reply.@Nullable Err> outcome) {
+        places.add(new Place(wait, outcome));
     }
 
     int placeCount() {
@@ -92,10 +83,10 @@ final class LongPoll {
     }
 
     /** Starts to wait, and runs {@code ended} just before the reply. */
-    void start(Runnable ended) {
+    CompletionStage<List<Found>> start(Runnable ended) {
         unchecked = places.size();
         for (Place place : places) {
-            waiter.on(Event.ENTRIES, place.wait.topic(), place::check);
+            waiter.on(Event.ENTRIES, place.wait.partition().name(), place::check);
             place.check();
             if (isDone()) {
                 break;
@@ -105,8 +96,9 @@ final class LongPoll {
             whenEnded = ended;
         }
         answerIfDone();
-        waiter.whenAbandoned(this::isAbandoned);
+        waiter.whenAbandoned(isAbandoned);
         setTimer();
+        return result;
     }
 
     /** Ends the waiting without a reply. */
@@ -133,16 +125,16 @@ final class LongPoll {
     }
 
     private boolean isAbandoned() {
-        return !request.isConnected().getAsBoolean() || isOver.getAsBoolean();
+        return isAbandoned.getAsBoolean();
     }
 
-    private void note(Place place, Reply reply) {
+    private void note(Place place, boolean isFound, Reply.@Nullable Err error) {
         synchronized (this) {
             unchecked -= place.isChecked ? 0 : 1;
             place.isChecked = true;
             settled += place.isSettled ? 1 : 0;
-            if (place.isSettled && !(reply instanceof Reply.Empty)) {
-                found.add(new Found(place.index, reply));
+            if (place.isSettled && isFound) {
+                found.add(new Found(place.wait.index(), error));
             }
         }
         answerIfDone();
@@ -170,16 +162,14 @@ final class LongPoll {
         }
         if (waiter.cancel()) {
             ended.run();
-            request.answer().accept(wording.apply(ready));
+            result.complete(ready);
         }
     }
 
     /** What a request waits for in one partition. Its checks never overlap. */
     private final class Place {
-        private final StoredTopic partition;
-        private final int index;
-        private final Command.Wait wait;
-        private final Consumer<Reply> outcome;
+        private final Awaited wait;
+        private final Consumer<Reply.@Nullable Err> outcome;
         private final SerialTask checks = new SerialTask(this::checkNow);
         private boolean isSettled;
         private boolean isChecked;
@@ -190,16 +180,15 @@ final class LongPoll {
         /** Whether the latest check has found no node that can answer. */
         private volatile boolean needsRetry;
 
-        Place(TopicMetadata partition, Command.Wait wait, Consumer<Reply> outcome) {
-            this.partition = StoredTopic.of(partition);
-            this.index = partition.partition();
+        Place(Awaited wait, Consumer<Reply.@Nullable Err> outcome) {
+
             this.wait = wait;
             this.outcome = outcome;
         }
 
         /** Whether the result of the latest check can change without a signal. */
         boolean hasNoSignal() {
-            return needsRetry || (wait.isAtSharedCursor() && probe.hasCursorOf(partition));
+            return needsRetry || (wait.isAtSharedCursor() && probe.hasCursorOf(wait.partition()));
         }
 
         void check() {
@@ -215,30 +204,28 @@ final class LongPoll {
             isLast = clock.nanoTime() - deadlineNanos >= 0;
             return isSettled || waiter.isCancelled()
                     ? CompletableFuture.completedStage(null)
-                    : look().exceptionally(Refusals::of).thenAccept(this::onResult);
+                    : look().handle(this::onResult);
         }
 
-        private void onResult(Reply reply) {
-            boolean isUnknown = reply instanceof Reply.Err err && err.code() == ErrorCode.NO_LEADER;
-            isSettled =
-                    isUnknown
-                            ? clock.nanoTime() - leaderDeadlineNanos >= 0
-                            : isLast || !(reply instanceof Reply.Empty);
+        private boolean onResult(Boolean hasEntry, @Nullable Throwable failure) {
+            Reply.Err error = failure == null ? null : Refusals.of(failure);
+            boolean isFound = error != null || hasEntry;
+            boolean isUnknown = error != null && error.code() == ErrorCode.NO_LEADER;
+            isSettled = isUnknown ? clock.nanoTime() - leaderDeadlineNanos >= 0 : isLast || isFound;
             if (isSettled) {
-                outcome.accept(reply);
+                outcome.accept(error);
             } else if (isUnknown) {
                 needsRetry = true;
                 waiter.retrySoon();
             }
-            note(this, reply);
+            note(this, isFound, error);
+            return isSettled;
         }
 
-        private CompletionStage<Reply> look() {
+        private CompletionStage<Boolean> look() {
             return waiters.isStopping()
-                    ? CompletableFuture.completedStage(
-                            new Reply.Err(ErrorCode.STOPPING, "the node is stopping"))
-                    : probe.run(
-                            new EntryProbe.Check(partition, wait, request.isForwarded(), isLast));
+                    ? Refusals.failed(new Reply.Err(ErrorCode.STOPPING, "the node is stopping"))
+                    : probe.run(new EntryProbe.Check(wait, isForwarded, isLast));
         }
     }
 }

@@ -1,4 +1,4 @@
-package io.walrus.node.adapter.verb;
+package io.walrus.node.operation.routed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -41,8 +41,9 @@ class LongPollsTest {
             node.startWith("t", 2);
             var reply = new CompletableFuture<Reply>();
 
-            node.router.ask(
-                    new Command.Wait("t", 1, 0, 60_000), false, () -> true, reply::complete);
+            node.plane
+                    .handlers()
+                    .ask(new Command.Wait("t", 1, 0, 60_000), false, () -> true, reply::complete);
 
             await().until(reply::isDone);
             assertThat(reply).isCompletedWithValue(Reply.ok());
@@ -87,8 +88,8 @@ class LongPollsTest {
             var toNode = new CompletableFuture<Reply>();
             var toClient = new CompletableFuture<Reply>();
 
-            node.router.ask(probe, true, () -> true, toNode::complete);
-            node.router.ask(probe, false, () -> true, toClient::complete);
+            node.plane.handlers().ask(probe, true, () -> true, toNode::complete);
+            node.plane.handlers().ask(probe, false, () -> true, toClient::complete);
 
             assertThat(toNode).isCompletedWithValue(Reply.ok());
             assertThat(toClient).isCompletedWithValue(Reply.empty());

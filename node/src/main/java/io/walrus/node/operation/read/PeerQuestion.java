@@ -1,0 +1,41 @@
+package io.walrus.node.operation.read;
+
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.SegmentId;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Reply;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * How to ask another replica about a segment.
+ *
+ * @param isEnd whether an answer depends on where the segment ends
+ */
+public record PeerQuestion<T>(
+        Command.OnTopic command, Function<Reply, T> decoder, Predicate<T> isEnd) {
+
+    /** For an adapter, which passes the reply on. */
+    public static PeerQuestion<Reply> verbatim(Command.OnTopic command) {
+        return new PeerQuestion<>(
+                command, reply -> reply, reply -> !(reply instanceof Reply.Batch));
+    }
+
+    static PeerQuestion<Long> offsetAt(SegmentId segment, long epochMillis) {
+        return new PeerQuestion<>(
+                new Command.PlaceIn(segment.topic(), segment.number(), epochMillis),
+                reply -> ((Reply.Place) reply).offset(),
+                offset -> true);
+    }
+
+    CompletionStage<T> ask(
+            PeerLinks peers, NodeMetadata node, StoredSegment segment, boolean isPatient) {
+        var pinned = new PinnedCommand(segment.topic().id(), 0, command);
+        return (isPatient ? peers.ask(node, pinned) : peers.askBriefly(node, pinned))
+                .thenApply(reply -> decoder.apply(PeerReads.unlessRefused(segment, reply)));
+    }
+}

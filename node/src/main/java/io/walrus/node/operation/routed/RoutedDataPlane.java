@@ -1,0 +1,309 @@
+package io.walrus.node.operation.routed;
+
+import io.walrus.client.OffsetRange;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.operation.append.AppendListener;
+import io.walrus.node.operation.cursor.NamedCursors;
+import io.walrus.node.operation.cursor.SharedCursors;
+import io.walrus.node.operation.group.GroupStatus;
+import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
+import io.walrus.node.operation.kafkagroup.StateRecord;
+import io.walrus.node.operation.read.EntryCounter;
+import io.walrus.node.operation.topic.NewTopic;
+import io.walrus.node.operation.topic.TopicChanges;
+import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.IndexedTimestamp;
+import io.walrus.node.plane.KafkaGroupList;
+import io.walrus.node.plane.KafkaGroupStatus;
+import io.walrus.node.plane.RecordPage;
+import io.walrus.node.routing.PartitionTurns;
+import io.walrus.node.routing.PeerCalls;
+import io.walrus.node.routing.ReplySize;
+import io.walrus.node.routing.Route;
+import io.walrus.node.routing.Router;
+import io.walrus.node.segment.retention.TopicSizes;
+import io.walrus.node.storage.Usage;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.protocol.ReadableEntries;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Implements {@link DataPlane} with the {@link Router}. Each method names its operation, and the
+ * {@link PeerCalls peer call} that is sent instead if another node has to answer.
+ */
+public final class RoutedDataPlane implements DataPlane {
+
+    /**
+     * These are created after the data plane, because several of them use it for other partitions.
+     */
+    public record Operations(
+            RoutedReads reads,
+            RoutedOffsets offsets,
+            LongPolls polls,
+            SharedCursors shared,
+            NamedCursors named,
+            TopicSizes sizes,
+            RoutedRemovals removals,
+            RoutedGroups groups,
+            RoutedKafkaGroups kafka) {}
+
+    private final Router router;
+    private final MetadataService metadata;
+    private final TopicChanges changes;
+    private final EntryCounter counter;
+    private final Supplier<Operations> operations;
+    private final PartitionTurns appendTurns = new PartitionTurns();
+
+    public RoutedDataPlane(
+            Router router,
+            MetadataService metadata,
+            TopicChanges changes,
+            EntryCounter counter,
+            Supplier<Operations> operations) {
+        this.router = router;
+        this.metadata = metadata;
+        this.changes = changes;
+        this.operations = operations;
+        this.counter = counter;
+    }
+
+    @Override
+    public void append(String partition, AppendRequest request, AppendListener listener) {
+        router.append(partition, request, listener);
+    }
+
+    /** A topic that was just deleted counts as one partition, whose requests the router refuses. */
+    @Override
+    public CompletionStage<Integer> partitionCount(String topic) {
+        var count = new CompletableFuture<Integer>();
+        router.whenKnown(
+                topic,
+                count::completeExceptionally,
+                () -> {
+                    TopicMetadata known = metadata.view().topics().get(topic);
+                    count.complete(known == null ? 1 : known.partitions());
+                });
+        return count;
+    }
+
+    @Override
+    public int nextPartition(String topic, int partitions) {
+        return appendTurns.next(topic, partitions);
+    }
+
+    @Override
+    public CompletionStage<RecordPage> read(
+            StoredTopic partition, CursorPosition from, int bytesMax, BooleanSupplier isWanted) {
+        var remote = PeerCalls.read(partition.name(), from, bytesMax).pinned(partition, 0);
+        var route =
+                new Route<>(
+                        remote.codec(),
+                        PeerCalls.READ_SIZE,
+                        (topic, call) -> local().reads.page(topic, from, call));
+        return router.call(remote, route, isWanted).thenApply(RecordPage.Placed::page);
+    }
+
+    @Override
+    public CompletionStage<Boolean> awaitEntry(
+            StoredTopic partition, CursorPosition place, int millisMax) {
+        return router.call(
+                partition,
+                PeerCalls.awaitEntry(partition.name(), place.segment(), place.offset(), millisMax),
+                (topic, call) ->
+                        local().polls
+                                .await(
+                                        new LongPolls.Awaited(
+                                                topic, place.segment(), place.offset()),
+                                        call));
+    }
+
+    @Override
+    public CompletionStage<OffsetRange> offsets(StoredTopic partition) {
+        return router.call(partition, PeerCalls.offsets(partition.name()), local().offsets::range);
+    }
+
+    @Override
+    public CompletionStage<Long> lag(
+            TopicMetadata partition, ReadableEntries entries, long topicOffset) {
+        TopicMetadata latest = StoredTopic.of(partition).knownIn(metadata.view()).orElse(partition);
+        return counter.count(latest, entries, topicOffset).thenApply(EntryCounter.Count::entries);
+    }
+
+    @Override
+    public CompletionStage<Long> offsetOf(StoredTopic partition, CursorPosition place) {
+        return router.call(
+                partition,
+                PeerCalls.offsetOf(partition.name(), place),
+                (topic, call) -> local().offsets.offsetOf(topic, place, call));
+    }
+
+    @Override
+    public CompletionStage<CursorPosition> locate(StoredTopic partition, long topicOffset) {
+        return router.call(
+                partition,
+                PeerCalls.locate(partition.name(), topicOffset),
+                (topic, call) -> local().offsets.locate(topic, topicOffset, call));
+    }
+
+    @Override
+    public CompletionStage<CursorPosition> placeAt(StoredTopic partition, long epochMillis) {
+        return router.call(
+                partition,
+                PeerCalls.placeAt(partition.name(), epochMillis),
+                (topic, call) -> local().reads.placeAt(topic, epochMillis, call));
+    }
+
+    @Override
+    public CompletionStage<Optional<IndexedTimestamp>> timestampIn(
+            StoredSegment segment, long offset, long epochMillis) {
+        if (metadata.view().featureLevel() < FeatureLevel.RECOVERY) {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+        return router.call(
+                segment.topic(),
+                PeerCalls.timestampIn(segment, offset, epochMillis),
+                (topic, call) ->
+                        local().reads.timestampIn(topic, segment, offset, epochMillis, call));
+    }
+
+    @Override
+    public CompletionStage<CursorPosition> sharedCursor(StoredTopic partition) {
+        return router.onLeader(
+                partition,
+                PeerCalls.sharedCursor(partition.name()),
+                topic -> local().shared.position(StoredTopic.of(topic)));
+    }
+
+    @Override
+    public CompletionStage<CursorPosition> namedCursor(StoredTopic partition, String name) {
+        return router.onAnyNode(
+                partition,
+                PeerCalls.namedCursor(partition.name(), name),
+                topic -> local().named.position(topic, name));
+    }
+
+    @Override
+    public CompletionStage<Usage> usage(StoredTopic partition) {
+        return router.onAnyNode(partition, PeerCalls.usage(partition.name()), local().sizes::usage);
+    }
+
+    @Override
+    public CompletionStage<Void> trim(StoredTopic partition, long topicOffset) {
+        return router.call(
+                partition,
+                PeerCalls.trim(partition.name(), topicOffset),
+                (topic, call) -> local().removals.trim(topic, topicOffset, call));
+    }
+
+    @Override
+    public CompletionStage<Void> register(String topic) {
+        return router.call(
+                PeerCalls.register(topic),
+                Route.creating(call -> call.completeWith(changes.register(topic))),
+                () -> true);
+    }
+
+    @Override
+    public CompletionStage<Boolean> create(NewTopic topic) {
+        return changes.admin().create(topic);
+    }
+
+    @Override
+    public CompletionStage<Void> grow(String topic, int count, List<Placement> assigned) {
+        return changes.admin().grow(topic, count, assigned);
+    }
+
+    @Override
+    public CompletionStage<Void> delete(StoredTopic topic) {
+        return router.call(topic, PeerCalls.delete(topic.name()), local().removals::delete);
+    }
+
+    @Override
+    public CompletionStage<List<String>> groups(StoredTopic partition) {
+        return router.onAnyNode(
+                partition, PeerCalls.groups(partition.name()), local().groups::names);
+    }
+
+    @Override
+    public CompletionStage<GroupStatus> group(StoredTopic partition, String group) {
+        return router.call(
+                partition,
+                PeerCalls.group(partition.name(), group),
+                (topic, call) -> local().groups.status(topic, group, call));
+    }
+
+    @Override
+    public CompletionStage<Map<String, Long>> commits(StoredTopic partition) {
+        return router.call(partition, PeerCalls.commits(partition.name()), local().kafka::commits);
+    }
+
+    /** The group id of the prefix selects the coordinator. */
+    @Override
+    public CompletionStage<Map<String, Long>> commits(StoredTopic partition, int offsetsPartition) {
+        var remote = PeerCalls.commits(partition.name()).pinned(partition, offsetsPartition + 1L);
+        return router.call(
+                remote,
+                new Route<>(remote.codec(), ReplySize.SMALL, local().kafka::commits),
+                () -> true);
+    }
+
+    @Override
+    public CompletionStage<KafkaGroupList> kafkaGroups(StoredTopic offsetsPartition) {
+        return router.call(
+                offsetsPartition,
+                PeerCalls.kafkaGroups(offsetsPartition.name()),
+                local().kafka::groups);
+    }
+
+    @Override
+    public CompletionStage<Optional<KafkaGroupStatus>> kafkaGroup(
+            StoredTopic offsetsPartition, String group) {
+        return router.call(
+                offsetsPartition,
+                PeerCalls.kafkaGroup(offsetsPartition.name(), group),
+                (topic, call) -> local().kafka.group(topic, group, call));
+    }
+
+    @Override
+    public CompletionStage<KafkaGroupSettings> kafkaGroupConfigs(
+            StoredTopic offsetsPartition, String group, List<StateRecord.Config> configs) {
+        var change = KafkaGroupSettings.Change.of(group, configs);
+        return router.call(
+                offsetsPartition,
+                PeerCalls.kafkaGroupConfigs(offsetsPartition.name(), change),
+                (topic, call) -> local().kafka.configs(topic, () -> change, call));
+    }
+
+    @Override
+    public CompletionStage<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition) {
+        return router.call(
+                offsetsPartition,
+                PeerCalls.configuredKafkaGroups(offsetsPartition.name()),
+                local().kafka::configured);
+    }
+
+    @Override
+    public CompletionStage<Void> commitCursor(
+            StoredTopic partition, String name, CursorPosition to) {
+        return router.onAnyNode(
+                partition,
+                PeerCalls.commitCursor(partition.name(), name, to),
+                topic -> local().named.commit(topic, name, to));
+    }
+
+    private Operations local() {
+        return operations.get();
+    }
+}

@@ -1,0 +1,101 @@
+package io.walrus.node.operation.routed;
+
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TrimPoint;
+import io.walrus.node.operation.topic.EndedGuarantee;
+import io.walrus.node.operation.topic.TopicChanges;
+import io.walrus.node.operation.upgrade.Upgrades;
+import io.walrus.node.routing.Call;
+import io.walrus.node.routing.PeerCalls;
+import io.walrus.node.routing.Router;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.retention.RetentionMonitor;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Stages;
+import io.walrus.protocol.ErrorCode;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Trims partitions and deletes topics, on their leaders. */
+public final class RoutedRemovals {
+
+    private final Router router;
+    private final MetadataService metadata;
+    private final TopicChanges changes;
+    private final RetentionMonitor monitor;
+    private final RoutedOffsets offsets;
+
+    public RoutedRemovals(
+            Router router,
+            MetadataService metadata,
+            TopicChanges changes,
+            RetentionMonitor monitor,
+            RoutedOffsets offsets) {
+        this.router = router;
+        this.metadata = metadata;
+        this.changes = changes;
+        this.monitor = monitor;
+        this.offsets = offsets;
+    }
+
+    /** The leader knows where the partition ends, and frees the space afterwards. */
+    public void trim(TopicMetadata topic, long topicOffset, Call<Void> call) {
+        call.onLeader(topic, () -> trimHere(topic, topicOffset, call));
+    }
+
+    private CompletionStage<Void> trimHere(TopicMetadata topic, long topicOffset, Call<Void> call) {
+        return call.nested(
+                        topic,
+                        PeerCalls.locate(topic.name(), topicOffset),
+                        (now, locating) -> offsets.locate(now, topicOffset, locating))
+                .handle(
+                        (place, failure) ->
+                                failure == null
+                                        ? trimAt(topic, new TrimPoint(topicOffset, place))
+                                        : unlessTrimmed(failure))
+                .thenCompose(trimmed -> trimmed);
+    }
+
+    private static CompletionStage<Void> unlessTrimmed(Throwable failure) {
+        return Refusals.from(failure).code() == ErrorCode.GONE
+                ? CompletableFuture.completedStage(null)
+                : CompletableFuture.failedStage(failure);
+    }
+
+    private CompletionStage<Void> trimAt(TopicMetadata topic, TrimPoint start) {
+        EndedGuarantee.logRemoval(EndedGuarantee.ofTrim(metadata.view(), topic, start.offset()));
+        return Refusals.appliedNewFeature(
+                        Upgrades.propose(
+                                metadata,
+                                new PartitionCommand.Trim(topic.name(), topic.id(), start)),
+                        "it is safe to repeat the request")
+                .thenRun(() -> monitor.freeTrimmed(StoredTopic.of(topic)));
+    }
+
+    /** Once the leader's view shows that the topic is gone, it acknowledges no further append. */
+    public void delete(TopicMetadata topic, Call<Void> call) {
+        call.onLeader(topic, () -> deleteHere(topic));
+    }
+
+    /**
+     * Waits for the leaders of the other partitions, so that they too acknowledge no further
+     * append.
+     */
+    private CompletionStage<Void> deleteHere(TopicMetadata topic) {
+        List<TopicMetadata> partitions = metadata.view().partitionsOf(topic.name());
+        var byLeader = new TreeMap<Integer, TopicMetadata>();
+        if (partitions.size() > 1) {
+            partitions.forEach(one -> byLeader.put(one.lastSegment().leaderNode(), one));
+        }
+        return changes.delete(topic)
+                .thenCompose(
+                        deleted ->
+                                Stages.<TopicMetadata, Object>each(
+                                        byLeader.values(), router::updateLeader))
+                .thenAccept(updated -> {});
+    }
+}

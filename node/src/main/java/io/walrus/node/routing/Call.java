@@ -1,0 +1,223 @@
+package io.walrus.node.routing;
+
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.operation.read.ReadErrors;
+import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.routing.peer.Lane;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Stages;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Reply;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * One attempt of a routed request, as its operation sees it. The operation completes it with a
+ * value, refuses it, or names the node that has to answer. A request that no node can answer now is
+ * retried until its deadline.
+ *
+ * <p>Another node's reply reaches a connection unchanged, and is decoded only for a caller in this
+ * node. Any thread may call; nothing blocks.
+ */
+public final class Call<T> {
+
+    private final Router router;
+    private final RoutedRequest request;
+    private final Route<?> route;
+    private final ReplyCodec<T> codec;
+
+    Call(Router router, RoutedRequest request, Route<?> route, ReplyCodec<T> codec) {
+        this.router = router;
+        this.request = request;
+        this.route = route;
+        this.codec = codec;
+    }
+
+    public void complete(T value) {
+        if (value instanceof Reply reply) {
+            request.answer().accept(reply);
+        } else {
+            request.answer().complete(codec, value);
+        }
+    }
+
+    /** Completes with the value of a stage, or refuses with its failure. */
+    public void completeWith(CompletionStage<T> outcome) {
+        Stages.onComplete(outcome, this::complete, this::refuse);
+    }
+
+    /**
+     * Completes with an outcome that is not retried, because it includes the waiting for a leader.
+     */
+    public void finishWith(CompletionStage<T> outcome) {
+        request.answer().completeWith(codec, outcome);
+    }
+
+    /** Refuses the request, unless it is worth retrying and has time left. */
+    public void refuse(Throwable failure) {
+        RefusedException refusal = Refusals.from(failure);
+        if (request.isRetriedAfter(refusal.reply()) && hasTime()) {
+            RoutedRequest unreserved = request.answer().release(request);
+            router.retryLater(
+                    refusal.code().mayHaveHappened() ? unreserved.perhapsDone() : unreserved,
+                    route);
+        } else {
+            request.answer().refuse(refusal);
+        }
+    }
+
+    public void refuse(Reply.Err error) {
+        refuse(new RefusedException(error));
+    }
+
+    /** Produces the value on the leader of the open segment, which also owns the shared cursor. */
+    public void onLeader(TopicMetadata partition, Supplier<CompletionStage<T>> here) {
+        toLeader(partition, () -> completeWith(here.get()));
+    }
+
+    /** Likewise, for a step that ends the call itself. */
+    public void toLeader(TopicMetadata partition, Runnable here) {
+        toNode(partition.lastSegment().leaderNode(), lane(), here);
+    }
+
+    public void toNode(int nodeId, Lane lane, Runnable here) {
+        if (nodeId == router.nodeId) {
+            here.run();
+            return;
+        }
+        Optional<NodeMetadata> node = router.metadata.view().node(nodeId);
+        if (request.isForwarded() || node.isEmpty()) {
+            refuse(
+                    Reason.NOT_LEADER.refusal(
+                            "this request must be answered by node " + nodeId + "; try again"));
+            return;
+        }
+        Stages.onSuccess(router.peers.ask(node.get(), request.toForward(), lane), this::relay);
+    }
+
+    /**
+     * Passes on another node's reply. If the topic is gone there, this node's view is outdated and
+     * the name may belong to a new topic, so the request waits for a newer view.
+     */
+    private void relay(Reply reply) {
+        if (!(reply instanceof Reply.Err err)) {
+            request.answer().accept(reply);
+        } else if (err.code() == ErrorCode.NO_TOPIC && hasTime()) {
+            router.retryLater(request.answer().release(request), route);
+        } else {
+            refuse(err);
+        }
+    }
+
+    /** Produces the value from one segment, unless that was removed or does not exist. */
+    public void inSegment(
+            TopicMetadata partition,
+            int number,
+            Function<StoredSegment, CompletionStage<T>> value) {
+        StoredSegment segment = StoredSegment.of(partition, number);
+        if (partition.isRemoved(number)) {
+            Reply.Err removed = ReadErrors.removed(partition, number);
+            // A node that asks for it has not seen the removal yet.
+            refuse(isForwarded() ? Reason.STALE_VIEW.refusal(removed.message()).reply() : removed);
+        } else if (partition.segment(number).isEmpty()) {
+            refuseUnknownSegment(segment);
+        } else {
+            completeWith(value.apply(segment));
+        }
+    }
+
+    /** The sender may have seen the segment on another node, so this one catches up first. */
+    public void refuseUnknownSegment(StoredSegment segment) {
+        Stages.onComplete(
+                Refusals.caughtUp(router.metadata),
+                current -> refuse(unknown(segment)),
+                this::refuse);
+    }
+
+    private RefusedException unknown(StoredSegment segment) {
+        TopicMetadata topic = segment.topic().knownIn(router.metadata.view()).orElse(null);
+        if (topic == null || topic.lastSegment().number() >= segment.number()) {
+            return Reason.STALE_VIEW.refusal(
+                    "this node has just learned of " + segment + "; try again");
+        }
+        return new RefusedException(
+                ErrorCode.NO_SEGMENT,
+                "topic %s has only segments %d to %d, but segment %d was requested"
+                        .formatted(
+                                topic.name(),
+                                topic.firstSegment().number(),
+                                topic.lastSegment().number(),
+                                segment.number()));
+    }
+
+    /** Runs another operation on the same partition, with this call's sender and deadline. */
+    public <U> CompletionStage<U> nested(
+            TopicMetadata partition, PeerCall<U> remote, Route.Operation<U> operation) {
+        var result = new CompletableFuture<U>();
+        RoutedRequest inner = request.with(remote.command(), Answer.to(result, remote.codec()));
+        var innerRoute = new Route<>(remote.codec(), ReplySize.SMALL, operation);
+        operation.run(partition, new Call<>(router, inner, innerRoute, remote.codec()));
+        return result;
+    }
+
+    /**
+     * Routes this request anew from this node, with another {@link #groupId} and the same deadline.
+     */
+    public CompletionStage<T> withGroupId(long groupId) {
+        var result = new CompletableFuture<T>();
+        var pinned = new PinnedCommand(request.pin().foundTopicId(), groupId, request.command());
+        router.attempt(
+                new RoutedRequest(
+                        pinned,
+                        false,
+                        request.deadlineNanos(),
+                        request.isConnected(),
+                        Answer.to(result, codec)),
+                route);
+        return result;
+    }
+
+    /** Returns the same call for a verb whose arguments determine the type of its value. */
+    public <U> Call<U> as(ReplyCodec<U> other) {
+        return new Call<>(router, request, route, other);
+    }
+
+    /** Returns the same call, with a step to run after its reply. */
+    public Call<T> andThen(Runnable after) {
+        return new Call<>(router, request.andThen(after), route, codec);
+    }
+
+    public RoutedRequest request() {
+        return request;
+    }
+
+    public boolean isForwarded() {
+        return request.isForwarded();
+    }
+
+    /** The group id that the sender has named, or 0. */
+    public long groupId() {
+        return request.pin().groupId();
+    }
+
+    /** The bytes of entries that this attempt may return, which is less when memory is short. */
+    public int bytesMax() {
+        return route.size().askedBy(request.command());
+    }
+
+    public Lane lane() {
+        return Lane.of(request.command());
+    }
+
+    public boolean hasTime() {
+        return request.deadlineNanos() - router.clock.nanoTime() > 0;
+    }
+}
