@@ -13,7 +13,6 @@ import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -411,14 +410,14 @@ final class AppendQueue {
         }
         PendingAppend rest = append;
         for (ForwardedAppend.Part part : answer.parts()) {
-            if (part.reply() instanceof Reply.Err err && err.code() == ErrorCode.OUT_OF_ORDER) {
-                outOfOrder(rest, err.message());
+            if (!part.isStored() && part.error().code() == ErrorCode.OUT_OF_ORDER) {
+                outOfOrder(rest, part.error().message());
                 return;
             }
-            if (part.reply() instanceof Reply.Place) {
+            if (part.isStored()) {
                 noteStored(append);
             }
-            rest.listener().settled(part.count(), resultOf(leader, part.reply()));
+            rest.listener().settled(part.count(), resultOf(leader, part));
             rest = rest.without(part.count());
         }
         retryRest(rest);
@@ -451,16 +450,11 @@ final class AppendQueue {
         return new ForwardedAppend(List.of(), request.count(), why);
     }
 
-    private static AppendResult resultOf(Route.Remote leader, Reply reply) {
-        if (reply instanceof Reply.Place place) {
-            return new AppendResult.Stored(
-                    new SegmentId(leader.segment().topic().name(), place.segment()),
-                    place.offset());
-        }
-        if (reply instanceof Reply.Err err) {
-            return new AppendResult.Failed(err.code(), err.message());
-        }
-        return new AppendResult.Failed(ErrorCode.UNKNOWN, "the leader sent an unexpected reply");
+    private static AppendResult resultOf(Route.Remote leader, ForwardedAppend.Part part) {
+        String topic = leader.segment().topic().name();
+        return part.isStored()
+                ? new AppendResult.Stored(new SegmentId(topic, part.segment()), part.offset())
+                : new AppendResult.Failed(part.error().code(), part.error().message());
     }
 
     private synchronized void noteStored(PendingAppend append) {

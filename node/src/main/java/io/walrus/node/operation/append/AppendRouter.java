@@ -16,12 +16,10 @@ import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.routing.peer.ForwardedAppend;
-import io.walrus.node.routing.peer.Lane;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.WriteFault;
-import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
@@ -30,9 +28,7 @@ import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.TransactionCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -365,58 +361,7 @@ public final class AppendRouter {
                                 request, "the leader is not a member of the cluster"));
                 return;
             }
-            send(node.get(), leader.segment(), request, whenDone);
-        }
-
-        private void send(
-                NodeMetadata node,
-                StoredSegment segment,
-                AppendRequest request,
-                Consumer<ForwardedAppend> whenDone) {
-            ProducerSequence first = request.first();
-            if (request.transaction() instanceof InTransaction.Sent sent) {
-                peers.forward(
-                        node,
-                        topic,
-                        Lane.ENLISTING,
-                        request.payloads(),
-                        true,
-                        (ahead, records) ->
-                                new PinnedCommand(
-                                        segment.topic().id(),
-                                        first.origin().ordinal(),
-                                        new TransactionCommand.AppendRecords(
-                                                topic,
-                                                segment.number(),
-                                                sent.producer(),
-                                                sent.joins(),
-                                                (int) first.sequence(),
-                                                records)),
-                        whenDone);
-            } else if (request.isRecords()) {
-                peers.appendRecords(
-                        node,
-                        segment.id(),
-                        segment.topic().id(),
-                        first.isNone() ? 0 : first.producer(),
-                        first.isNone() ? 0 : first.sequence(),
-                        first.origin().ordinal(),
-                        request.payloads(),
-                        !request.isJoinedRecords(),
-                        whenDone);
-            } else if (first.isNone()) {
-                peers.append(node, segment.id(), request.payloads(), request.isAtomic(), whenDone);
-            } else {
-                peers.appendNumbered(
-                        node,
-                        segment.id(),
-                        request.topicId(),
-                        first.producer(),
-                        first.sequence(),
-                        request.payloads(),
-                        request.isAtomic(),
-                        whenDone);
-            }
+            AppendLinks.forward(peers, node.get(), leader.segment(), request, whenDone);
         }
     }
 }

@@ -17,9 +17,6 @@ import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.producer.ProducerHistoryFormat;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.PendingSets;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -206,22 +203,10 @@ final class ProducerHandovers implements ProducerHandover.Node {
             return CompletableFuture.failedStage(
                     unanswered(segment, "node " + holder + " has left"));
         }
-        var request = new RecordCommand.Producers(segment.topic().name(), segment.number());
-        return peers.askBriefly(node.get(), new PinnedCommand(segment.topic().id(), 0, request))
-                .thenApply(
-                        reply -> {
-                            if (reply instanceof Reply.OkPayload producers) {
-                                return producers.payload().getBytes();
-                            }
-                            throw unanswered(
-                                    segment,
-                                    reply instanceof Reply.Err err
-                                            ? err.message()
-                                            : "unexpected reply " + reply);
-                        });
+        return AppendLinks.producers(peers, node.get(), segment);
     }
 
-    private static RefusedException unanswered(StoredSegment segment, String why) {
+    static RefusedException unanswered(StoredSegment segment, String why) {
         return Reason.PEER_UNAVAILABLE.refusal("cannot read " + segment + ": " + why);
     }
 

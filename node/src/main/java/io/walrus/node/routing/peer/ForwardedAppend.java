@@ -1,5 +1,6 @@
 package io.walrus.node.routing.peer;
 
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,14 +19,31 @@ public record ForwardedAppend(List<Part> parts, int remaining, String why) {
      * {@code count} entries in a row: stored from a {@link Reply.Place} on, or failed with a {@link
      * Reply.Err}.
      */
-    public record Part(int count, Reply reply) {}
+    public record Part(int count, Reply reply) {
+
+        public boolean isStored() {
+            return reply instanceof Reply.Place;
+        }
+
+        public int segment() {
+            return ((Reply.Place) reply).segment();
+        }
+
+        public long offset() {
+            return ((Reply.Place) reply).offset();
+        }
+
+        /** Why the entries are not known to be stored. */
+        public Reply.Err error() {
+            return reply instanceof Reply.Err err
+                    ? err
+                    : new Reply.Err(ErrorCode.UNKNOWN, "the leader sent an unexpected reply");
+        }
+    }
 
     /** Whether all entries were stored in a row, or all may be routed again. */
     public boolean isUniform() {
-        return parts.isEmpty()
-                || (remaining == 0
-                        && parts.size() == 1
-                        && parts.get(0).reply() instanceof Reply.Place);
+        return parts.isEmpty() || (remaining == 0 && parts.size() == 1 && parts.get(0).isStored());
     }
 
     /** The answer that each entry would have had if it had been forwarded alone. */

@@ -1,0 +1,92 @@
+package io.walrus.node.operation.append;
+
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.routing.peer.ForwardedAppend;
+import io.walrus.node.routing.peer.Lane;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.producer.InTransaction;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TransactionCommand;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/** The requests that the append path sends to other nodes. */
+final class AppendLinks {
+
+    private AppendLinks() {}
+
+    static void forward(
+            PeerLinks peers,
+            NodeMetadata node,
+            StoredSegment segment,
+            AppendRequest request,
+            Consumer<ForwardedAppend> whenDone) {
+        ProducerSequence first = request.first();
+        if (request.transaction() instanceof InTransaction.Sent sent) {
+            String topic = segment.topic().name();
+            peers.forward(
+                    node,
+                    topic,
+                    Lane.ENLISTING,
+                    request.payloads(),
+                    true,
+                    (ahead, records) ->
+                            new PinnedCommand(
+                                    segment.topic().id(),
+                                    first.origin().ordinal(),
+                                    new TransactionCommand.AppendRecords(
+                                            topic,
+                                            segment.number(),
+                                            sent.producer(),
+                                            sent.joins(),
+                                            (int) first.sequence(),
+                                            records)),
+                    whenDone);
+        } else if (request.isRecords()) {
+            peers.appendRecords(
+                    node,
+                    segment.id(),
+                    segment.topic().id(),
+                    first.isNone() ? 0 : first.producer(),
+                    first.isNone() ? 0 : first.sequence(),
+                    first.origin().ordinal(),
+                    request.payloads(),
+                    !request.isJoinedRecords(),
+                    whenDone);
+        } else if (first.isNone()) {
+            peers.append(node, segment.id(), request.payloads(), request.isAtomic(), whenDone);
+        } else {
+            peers.appendNumbered(
+                    node,
+                    segment.id(),
+                    request.topicId(),
+                    first.producer(),
+                    first.sequence(),
+                    request.payloads(),
+                    request.isAtomic(),
+                    whenDone);
+        }
+    }
+
+    /** Asks a replica for the producers in a sealed segment. */
+    static CompletionStage<byte[]> producers(
+            PeerLinks peers, NodeMetadata node, StoredSegment segment) {
+        var request = new RecordCommand.Producers(segment.topic().name(), segment.number());
+        return peers.askBriefly(node, new PinnedCommand(segment.topic().id(), 0, request))
+                .thenApply(reply -> producersIn(reply, segment));
+    }
+
+    private static byte[] producersIn(Reply reply, StoredSegment segment) {
+        if (reply instanceof Reply.OkPayload producers) {
+            return producers.payload().getBytes();
+        }
+        throw ProducerHandovers.unanswered(
+                segment,
+                reply instanceof Reply.Err err ? err.message() : "unexpected reply " + reply);
+    }
+}
