@@ -9,7 +9,6 @@ import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.WatchCommand;
 import io.walrus.protocol.WatchCommand.Item;
@@ -24,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Wakes the {@link Waiters} of this node when a leader or coordinator elsewhere has something new.
@@ -79,7 +77,7 @@ public final class Watches {
     private final Scheduler scheduler;
     private final Waiters waiters;
     private final Source source;
-    private final OlderNodeWatches olderNodes;
+    private final WatchLinks remote;
     private final Map<Integer, Link> links = new ConcurrentHashMap<>();
 
     public Watches(
@@ -95,7 +93,7 @@ public final class Watches {
         this.scheduler = scheduler;
         this.waiters = waiters;
         this.source = source;
-        this.olderNodes = new OlderNodeWatches(peers, scheduler);
+        this.remote = new WatchLinks(self, peers, scheduler);
     }
 
     /**
@@ -124,15 +122,20 @@ public final class Watches {
 
     /** Answers another node's WATCH. */
     public Reply receive(WatchCommand command) {
-        Link link = link(command.node());
-        for (Item item : command.items()) {
+        receive(command.node(), command.items());
+        return Reply.ok();
+    }
+
+    /** Accepts the watches and signals of a node. */
+    public void receive(int node, List<Item> items) {
+        Link link = link(node);
+        for (Item item : items) {
             if (item.isSignal()) {
                 link.end(Target.of(item));
             } else {
                 link.serve(item);
             }
         }
-        return Reply.ok();
     }
 
     private Link link(int node) {
@@ -159,9 +162,6 @@ public final class Watches {
 
         /** The boot of the node that knows the started watches. */
         private Optional<NodeMetadata> boot = Optional.empty();
-
-        /** The latest boot that did not know WATCH. */
-        private volatile @Nullable NodeMetadata olderBoot;
 
         Link(int nodeId) {
             this.nodeId = nodeId;
@@ -251,22 +251,25 @@ public final class Watches {
         }
 
         private CompletionStage<?> sendNext() {
-            List<Buffer> entries = takeUnsent();
+            var items = new ArrayList<Item>();
+            List<Buffer> entries = takeUnsent(items);
             if (entries.isEmpty()) {
                 return CompletableFuture.completedStage(null);
             }
             sending.request();
-            var command = new WatchCommand(self, entries);
+
             return new Retry(scheduler, PAUSE_MILLIS, PAUSE_MILLIS_MAX)
-                    .until(() -> deliver(command), isDelivered -> isDelivered, WATCH_MILLIS);
+                    .until(() -> deliver(items, entries), isDelivered -> isDelivered, WATCH_MILLIS);
         }
 
-        private synchronized List<Buffer> takeUnsent() {
+        private synchronized List<Buffer> takeUnsent(List<Item> taken) {
             var entries = new ArrayList<Buffer>();
             long bytesLeft = Math.min(REQUEST_BYTES_MAX, peers.recordBytesMax()) / 2;
             Iterator<Item> items = unsent.values().iterator();
             while (items.hasNext() && bytesLeft > 0 && entries.size() < Command.BATCH_ENTRIES_MAX) {
-                Buffer entry = items.next().encode();
+                Item item = items.next();
+                taken.add(item);
+                Buffer entry = item.encode();
                 items.remove();
                 entries.add(entry);
                 bytesLeft -= entry.length();
@@ -274,35 +277,15 @@ public final class Watches {
             return entries;
         }
 
-        private CompletionStage<Boolean> deliver(WatchCommand command) {
+        private CompletionStage<Boolean> deliver(List<Item> items, List<Buffer> encoded) {
             if (nodeId == self) {
-                receive(command);
+                receive(self, items);
                 return CompletableFuture.completedStage(true);
             }
-            NodeMetadata node = metadata.view().node(nodeId).orElse(null);
-            if (node == null) {
-                return CompletableFuture.completedStage(false);
-            }
-            if (node.equals(olderBoot)) {
-                for (Item item : watchesIn(command)) {
-                    olderNodes.watch(node, item).thenRun(() -> end(Target.of(item)));
-                }
-                return CompletableFuture.completedStage(true);
-            }
-            return peers.askNode(node, command)
-                    .thenCompose(
-                            reply -> {
-                                if (reply instanceof Reply.Err err
-                                        && err.code() == ErrorCode.NO_COMMAND) {
-                                    olderBoot = node;
-                                    return deliver(command);
-                                }
-                                return CompletableFuture.completedStage(reply instanceof Reply.Ok);
-                            });
+            return metadata.view()
+                    .node(nodeId)
+                    .map(node -> remote.send(node, encoded, item -> end(Target.of(item))))
+                    .orElseGet(() -> CompletableFuture.completedStage(false));
         }
-    }
-
-    private static List<Item> watchesIn(WatchCommand command) {
-        return command.items().stream().filter(item -> !item.isSignal()).toList();
     }
 }

@@ -1,28 +1,36 @@
 package io.walrus.node.operation.wait;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.WatchCommand;
 import io.walrus.protocol.WatchCommand.Item;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 
 /**
- * Watches at nodes that do not know WATCH. Each is a WAIT that occupies a connection, so their
+ * Sends watches and signals to other nodes.
+ *
+ * <p>At a node that does not know WATCH, each watch is a WAIT that occupies a connection, so their
  * number is limited. Any other watch simply ends after a pause, which makes its waiters poll. Any
  * thread may call; nothing blocks.
  */
-final class OlderNodeWatches {
+final class WatchLinks {
 
     static final int CONNECTIONS_MAX = 256;
 
     private static final int WAIT_MILLIS = 4_000;
 
+    private final int self;
     private final PeerLinks peers;
     private final Scheduler scheduler;
     private final Semaphore connections = new Semaphore(CONNECTIONS_MAX);
@@ -30,9 +38,40 @@ final class OlderNodeWatches {
     /** Whether a boot of a node signals the work of its groups. */
     private final Map<NodeMetadata, Boolean> signalsWork = new ConcurrentHashMap<>();
 
-    OlderNodeWatches(PeerLinks peers, Scheduler scheduler) {
+    /** The latest boot of each node that did not know WATCH. */
+    private final Map<Integer, NodeMetadata> olderBoots = new ConcurrentHashMap<>();
+
+    WatchLinks(int self, PeerLinks peers, Scheduler scheduler) {
+        this.self = self;
         this.peers = peers;
         this.scheduler = scheduler;
+    }
+
+    /**
+     * Sends encoded items, and returns whether the node has received them.
+     *
+     * @param ended gets each watch that ends at an older node, which sends no signals
+     */
+    CompletionStage<Boolean> send(NodeMetadata node, List<Buffer> items, Consumer<Item> ended) {
+        var command = new WatchCommand(self, items);
+        if (node.equals(olderBoots.get(node.id()))) {
+            for (Item item : command.items()) {
+                if (!item.isSignal()) {
+                    watch(node, item).thenRun(() -> ended.accept(item));
+                }
+            }
+            return CompletableFuture.completedStage(true);
+        }
+        return peers.askNode(node, command)
+                .thenCompose(
+                        reply -> {
+                            if (reply instanceof Reply.Err err
+                                    && err.code() == ErrorCode.NO_COMMAND) {
+                                olderBoots.put(node.id(), node);
+                                return send(node, items, ended);
+                            }
+                            return CompletableFuture.completedStage(reply instanceof Reply.Ok);
+                        });
     }
 
     /** Completes when the waiters should check again. */
