@@ -3,7 +3,7 @@ package io.walrus.it.simulation;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.node.adapter.kafka.SocketlessListener;
-import io.walrus.node.operation.kafkagroup.CommittedOffsets;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -207,8 +207,7 @@ final class KafkaLink {
     }
 
     private static Optional<String> operationOf(ApiMessage request, String group) {
-        return Optional.of(
-                ApiKeys.forId(request.apiKey()) + " " + CommittedOffsets.partitionOf(group));
+        return Optional.of(ApiKeys.forId(request.apiKey()) + " " + CoordinatorTopic.indexOf(group));
     }
 
     private static boolean mustRetry(AbstractResponse reply) {

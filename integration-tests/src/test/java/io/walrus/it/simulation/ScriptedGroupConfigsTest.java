@@ -3,7 +3,7 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.node.operation.kafkagroup.CommittedOffsets;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.config.ConfigResource;
@@ -77,8 +77,8 @@ final class ScriptedGroupConfigsTest {
     }
 
     private static int coordinatorIn(Script script) {
-        return CommittedOffsets.partition(
-                        script.cluster.consensus.state(), CommittedOffsets.partitionOf(GROUP))
+        return CoordinatorTopic.KAFKA_OFFSETS
+                .partition(script.cluster.consensus.state(), CoordinatorTopic.indexOf(GROUP))
                 .orElseThrow()
                 .lastSegment()
                 .leaderNode();

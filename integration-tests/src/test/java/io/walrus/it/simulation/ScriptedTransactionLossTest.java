@@ -9,7 +9,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicName;
-import io.walrus.node.operation.kafkagroup.CommittedOffsets;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -173,7 +173,7 @@ final class ScriptedTransactionLossTest {
                             TopicName.ofPartition(
                                     OffsetsTopic.NAME,
                                     Math.floorMod(
-                                            kafka.id.hashCode(), CommittedOffsets.PARTITIONS));
+                                            kafka.id.hashCode(), CoordinatorTopic.PARTITIONS));
                     if (test.leaderOf(offsets).id == survivor.id) {
                         test.roll(offsets);
                     }

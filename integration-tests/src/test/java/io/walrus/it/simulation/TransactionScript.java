@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.node.operation.transaction.Transactions;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -54,7 +54,7 @@ final class TransactionScript {
     }
 
     static String stateTopicOf(String id) {
-        return Transactions.topicOf(Transactions.coordinatorOf(id));
+        return CoordinatorTopic.TRANSACTIONS.nameOf(CoordinatorTopic.indexOf(id));
     }
 
     Machine coordinator() {

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.transaction.RawTransaction;
-import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.security.access.NewToken;
@@ -129,7 +129,7 @@ final class TransactionRightsTest {
     void onlyAnAdministratorReadsTheStoredIds() {
         String topic =
                 "__group.0.transactions@"
-                        + Transactions.coordinatorOf(begin("stored").producer().id());
+                        + CoordinatorTopic.indexOf(begin("stored").producer().id());
 
         assertThat(ask(ROOT, "READ " + topic + " 1 0 100000")).contains("stored");
         assertThat(ask(READER, "READ " + topic + " 1 0 100000")).contains("reserved");

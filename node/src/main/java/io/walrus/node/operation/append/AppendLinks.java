@@ -20,6 +20,7 @@ final class AppendLinks {
 
     private AppendLinks() {}
 
+    @SuppressWarnings("EnumOrdinal") // The ordinal of the origin is part of the protocol.
     static void forward(
             PeerLinks peers,
             NodeMetadata node,

@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.coordinator.StateLog;
 import io.walrus.node.operation.coordinator.StateMachine;
 import io.walrus.node.operation.coordinator.StateMemory;
@@ -39,8 +40,8 @@ final class LocalCoordinators {
         this.clockMillis = clockMillis;
         // TransactionRules limits each state.
         this.terms = runtime.newTerms(LIMITS, StateMemory.unlimited());
-        for (int index = 0; index < Transactions.COORDINATORS; index++) {
-            terms.keepLoaded(Transactions.topicOf(index), new Machine(index));
+        for (int index = 0; index < CoordinatorTopic.PARTITIONS; index++) {
+            terms.keepLoaded(CoordinatorTopic.TRANSACTIONS.nameOf(index), new Machine(index));
         }
     }
 
@@ -66,7 +67,7 @@ final class LocalCoordinators {
 
         @Override
         public String owner() {
-            return "the transactions in " + Transactions.topicOf(index);
+            return "the transactions in " + CoordinatorTopic.TRANSACTIONS.nameOf(index);
         }
 
         @Override

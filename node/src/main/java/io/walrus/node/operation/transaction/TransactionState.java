@@ -1,6 +1,7 @@
 package io.walrus.node.operation.transaction;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.coordinator.StateMachine;
 import io.walrus.node.operation.transaction.TransactionRecord.Begun;
 import io.walrus.node.operation.transaction.TransactionRecord.Decided;
@@ -227,7 +228,8 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
     long nextNumber(int coordinator, long nowMillis) {
         long floor = Math.max(lastNumber, nowMillis * 1_000);
         lastNumber =
-                (floor / Transactions.COORDINATORS + 1) * Transactions.COORDINATORS + coordinator;
+                (floor / CoordinatorTopic.PARTITIONS + 1) * CoordinatorTopic.PARTITIONS
+                        + coordinator;
         return lastNumber;
     }
 

@@ -2,12 +2,9 @@ package io.walrus.node.operation.transaction;
 
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.TopicName;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
-import io.walrus.node.operation.topic.NewTopic;
-import io.walrus.node.operation.topic.StateReplicas;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.operation.transaction.participant.PartitionStatus;
 import io.walrus.node.plane.DataPlane;
@@ -41,14 +38,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transactions implements Participants.Coordinators {
 
-    /** Part of the stored format, because it determines where an id's state is. */
-    public static final int COORDINATORS = 3;
-
-    private static final List<String> TOPICS =
-            IntStream.range(0, COORDINATORS)
-                    .mapToObj(index -> TopicName.ofPartition(TopicKind.TRANSACTIONS_TOPIC, index))
-                    .toList();
-
     private final TransactionLinks links;
     private final DataPlane plane;
     private final MetadataService metadata;
@@ -73,26 +62,16 @@ public final class Transactions implements Participants.Coordinators {
                         clockMillis);
     }
 
-    /** Returns the coordinator of a transactional id. */
-    public static int coordinatorOf(String id) {
-        return Math.floorMod(id.hashCode(), COORDINATORS);
-    }
-
     /** Returns the coordinator of the transaction with a number. */
     public static int coordinatorOf(long number) {
-        return Math.floorMod(number, COORDINATORS);
-    }
-
-    /** Returns the stored name of the partition whose leader runs a coordinator. */
-    public static String topicOf(int coordinator) {
-        return TOPICS.get(coordinator);
+        return Math.floorMod(number, CoordinatorTopic.PARTITIONS);
     }
 
     /**
      * Creates the internal topic if necessary. Fails with {@code UNSUPPORTED} before the upgrade.
      */
     public CompletionStage<Void> prepare() {
-        if (metadata.view().topic(TopicKind.TRANSACTIONS_TOPIC).isPresent()) {
+        if (CoordinatorTopic.TRANSACTIONS.existsIn(metadata.view())) {
             return CompletableFuture.completedStage(null);
         }
         return Refusals.caughtUp(metadata).thenCompose(current -> createTopic());
@@ -106,8 +85,7 @@ public final class Transactions implements Participants.Coordinators {
                     "transactions need feature level %d, but the cluster is at level %d; upgrade all nodes, and then run 'walrus cluster upgrade'"
                             .formatted(FeatureLevel.RECOVERY, level));
         }
-        int replicas = StateReplicas.ofShared(metadata.view(), TopicKind.TRANSACTIONS_TOPIC);
-        return plane.create(new NewTopic(TopicKind.TRANSACTIONS_TOPIC, COORDINATORS, replicas))
+        return plane.create(CoordinatorTopic.TRANSACTIONS.newTopic(metadata.view()))
                 .thenAccept(isNew -> {});
     }
 
@@ -122,7 +100,12 @@ public final class Transactions implements Participants.Coordinators {
             String id, int timeoutMillis, @Nullable TransactionalProducer expected) {
         var init = new CoordinatorRequest.Init(id, timeoutMillis, expected);
         return prepare()
-                .thenCompose(ready -> call(coordinatorOf(id), init, TransactionalProducer.class))
+                .thenCompose(
+                        ready ->
+                                call(
+                                        CoordinatorTopic.indexOf(id),
+                                        init,
+                                        TransactionalProducer.class))
                 .thenCompose(producer -> awaitMarkers(id).thenApply(done -> producer));
     }
 
@@ -172,7 +155,7 @@ public final class Transactions implements Participants.Coordinators {
 
     /** Completes when the decided transactions of an id have taken effect everywhere. */
     public CompletionStage<Void> awaitMarkers(String id) {
-        return call(coordinatorOf(id), new CoordinatorRequest.Await(id), Boolean.class)
+        return call(CoordinatorTopic.indexOf(id), new CoordinatorRequest.Await(id), Boolean.class)
                 .thenAccept(done -> {});
     }
 
@@ -183,7 +166,7 @@ public final class Transactions implements Participants.Coordinators {
     public CompletionStage<TransactionReport.State> abort(long number) {
         return orIfUnused(
                 call(
-                        coordinatorOf(number),
+                        CoordinatorTopic.indexOf(number),
                         new CoordinatorRequest.Abort(number),
                         TransactionReport.State.class),
                 () -> TransactionReport.State.EMPTY);
@@ -199,14 +182,15 @@ public final class Transactions implements Participants.Coordinators {
     /** Describes an id's unfinished transactions, oldest first, or else the idle id. */
     public CompletionStage<List<TransactionReport>> describe(String id) {
         return describe(
-                coordinatorOf(id),
+                CoordinatorTopic.indexOf(id),
                 new CoordinatorRequest.Describe(id, CoordinatorRequest.ANY, true));
     }
 
     /** Describes the unfinished transaction with a positive number, if there is one. */
     public CompletionStage<List<TransactionReport>> describe(long number) {
         return describe(
-                coordinatorOf(number), new CoordinatorRequest.Describe(null, number, false));
+                CoordinatorTopic.indexOf(number),
+                new CoordinatorRequest.Describe(null, number, false));
     }
 
     private CompletionStage<List<TransactionReport>> describe(
@@ -241,7 +225,7 @@ public final class Transactions implements Participants.Coordinators {
     public CompletionStage<List<Long>> pauseCommits(long owner, int millis) {
         var request = new CoordinatorRequest.Pause(millis, owner);
         return Stages.allFailFast(
-                IntStream.range(0, COORDINATORS)
+                IntStream.range(0, CoordinatorTopic.PARTITIONS)
                         .mapToObj(index -> orIfUnused(pause(index, request), () -> 0L))
                         .toList());
     }
@@ -259,7 +243,7 @@ public final class Transactions implements Participants.Coordinators {
     @Override
     public CompletionStage<List<Long>> unknownAmong(List<Long> transactions) {
         Map<Integer, List<Long>> byCoordinator =
-                transactions.stream().collect(Collectors.groupingBy(Transactions::coordinatorOf));
+                transactions.stream().collect(Collectors.groupingBy(CoordinatorTopic::indexOf));
         return Stages.each(byCoordinator.entrySet(), own -> unknownAt(own.getKey(), own.getValue()))
                 .thenApply(all -> all.stream().flatMap(List::stream).toList());
     }
@@ -279,7 +263,7 @@ public final class Transactions implements Participants.Coordinators {
     private <T> CompletionStage<T> call(
             TransactionalProducer producer, CoordinatorRequest request, Class<T> type) {
         return orIfUnused(
-                call(coordinatorOf(producer.id()), request, type),
+                call(CoordinatorTopic.indexOf(producer.id()), request, type),
                 () -> {
                     throw TransactionRules.forgotten(producer);
                 });
@@ -288,7 +272,7 @@ public final class Transactions implements Participants.Coordinators {
     /** A coordinator on this node is asked directly, and the router handles all retries. */
     private <T> CompletionStage<T> call(
             int coordinator, CoordinatorRequest request, Class<T> type) {
-        String topic = topicOf(coordinator);
+        String topic = CoordinatorTopic.TRANSACTIONS.nameOf(coordinator);
         Function<Throwable, CompletionStage<T>> routeIfMoved =
                 failure ->
                         Refusals.from(failure).code() == ErrorCode.NO_LEADER
@@ -311,5 +295,15 @@ public final class Transactions implements Participants.Coordinators {
                         Refusals.from(failure).code() == ErrorCode.NO_TOPIC
                                 ? CompletableFuture.completedStage(fallback.get())
                                 : CompletableFuture.failedStage(failure));
+    }
+
+    public static final int COORDINATORS = CoordinatorTopic.PARTITIONS;
+
+    public static int coordinatorOf(String id) {
+        return CoordinatorTopic.indexOf(id);
+    }
+
+    public static String topicOf(int coordinator) {
+        return CoordinatorTopic.TRANSACTIONS.nameOf(coordinator);
     }
 }

@@ -10,6 +10,7 @@ import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SetKafkaAddress;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.ErrorCode;
@@ -163,7 +164,7 @@ final class CommittedOffsetsTest {
                 .contains("walrus topic delete __group.0.kafka-offsets --yes");
 
         node.delete(OffsetsTopic.NAME);
-        node.create(OffsetsTopic.NAME, CommittedOffsets.PARTITIONS);
+        node.create(OffsetsTopic.NAME, CoordinatorTopic.PARTITIONS);
         assertThat(committed()).isEmpty();
     }
 
@@ -213,7 +214,7 @@ final class CommittedOffsetsTest {
 
         node.apply(new SetKafkaAddress(2, "store-2", 1, Optional.of(new KafkaAddress("h", 9092))));
         node.scheduler.advance(100);
-        assertThat(node.rollOvers).hasSize(CommittedOffsets.PARTITIONS);
+        assertThat(node.rollOvers).hasSize(CoordinatorTopic.PARTITIONS);
         node.rollOvers.clear();
 
         node.apply(new SetKafkaAddress(1, "store-1", 1, Optional.of(new KafkaAddress("h", 9093))));

@@ -19,6 +19,7 @@ import io.walrus.node.operation.append.AppendListener;
 import io.walrus.node.operation.append.AppendResult;
 import io.walrus.node.operation.coordinator.CoordinatorNode;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.operation.read.ReadBatches;
 import io.walrus.node.operation.transaction.participant.Participants;
@@ -78,7 +79,7 @@ public final class OneCoordinator implements CoordinatorNode, Participants.Coord
             var node = new NodeMetadata(id, "h:" + id, "h", id, "store-" + id, 1);
             apply(new MetadataCommand.RegisterNode(node, ""));
         }
-        create(OffsetsTopic.NAME, CommittedOffsets.PARTITIONS);
+        create(OffsetsTopic.NAME, CoordinatorTopic.PARTITIONS);
     }
 
     public void apply(MetadataCommand command) {
@@ -110,7 +111,7 @@ public final class OneCoordinator implements CoordinatorNode, Participants.Coord
     }
 
     TopicMetadata own(int index) {
-        return CommittedOffsets.partition(metadata.view(), index).orElseThrow();
+        return CoordinatorTopic.KAFKA_OFFSETS.partition(metadata.view(), index).orElseThrow();
     }
 
     public List<Buffer> openSegment(int index) {

@@ -8,10 +8,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTransactions;
-import io.walrus.node.operation.kafkagroup.CommittedOffsets;
-import io.walrus.node.operation.topic.NewTopic;
-import io.walrus.node.operation.topic.StateReplicas;
-import io.walrus.node.operation.transaction.Transactions;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
@@ -77,9 +74,7 @@ final class CoordinatorFinder {
                                     request,
                                     key ->
                                             coordinator(
-                                                    view,
-                                                    brokers,
-                                                    CommittedOffsets.partitionOf(key)));
+                                                    view, brokers, CoordinatorTopic.indexOf(key)));
                         });
     }
 
@@ -105,9 +100,9 @@ final class CoordinatorFinder {
         ClusterMetadata view = services.metadata().view();
         List<Integer> brokers = services.brokers().all(view).stream().map(Node::id).toList();
         return groups.stream()
-                .map(CommittedOffsets::partitionOf)
+                .map(CoordinatorTopic::indexOf)
                 .distinct()
-                .flatMap(index -> CommittedOffsets.partition(view, index).stream())
+                .flatMap(index -> CoordinatorTopic.KAFKA_OFFSETS.partition(view, index).stream())
                 .filter(partition -> !brokers.contains(partition.lastSegment().leaderNode()))
                 .map(TopicMetadata::name)
                 .toList();
@@ -145,7 +140,8 @@ final class CoordinatorFinder {
                     : unavailable(err.message());
         }
         ClusterMetadata view = services.metadata().view();
-        return view.topic(Transactions.topicOf(Transactions.coordinatorOf(id)))
+        return CoordinatorTopic.TRANSACTIONS
+                .partition(view, CoordinatorTopic.indexOf(id))
                 .flatMap(partition -> services.brokers().leader(view, partition))
                 .map(CoordinatorFinder::at)
                 .orElseGet(
@@ -173,7 +169,7 @@ final class CoordinatorFinder {
 
     private CompletionStage<Reply> createTopic() {
         ClusterMetadata view = services.metadata().view();
-        if (CommittedOffsets.partition(view, 0).isPresent()) {
+        if (CoordinatorTopic.KAFKA_OFFSETS.existsIn(view)) {
             return CompletableFuture.completedStage(Reply.ok());
         }
 
@@ -191,12 +187,7 @@ final class CoordinatorFinder {
     /** Creates the offsets topic unless it exists. Never fails. */
     static CompletionStage<Reply> createTopic(KafkaServices services) {
         return services.dataPlane()
-                .create(
-                        new NewTopic(
-                                OffsetsTopic.NAME,
-                                CommittedOffsets.PARTITIONS,
-                                StateReplicas.ofShared(
-                                        services.metadata().view(), OffsetsTopic.NAME)))
+                .create(CoordinatorTopic.KAFKA_OFFSETS.newTopic(services.metadata().view()))
                 .thenApply(isNew -> Reply.ok())
                 .exceptionally(Refusals::of);
     }
@@ -213,7 +204,9 @@ final class CoordinatorFinder {
 
     private Coordinator coordinator(ClusterMetadata view, List<Node> brokers, int index) {
         Optional<SegmentMetadata> open =
-                CommittedOffsets.partition(view, index).flatMap(TopicMetadata::openSegment);
+                CoordinatorTopic.KAFKA_OFFSETS
+                        .partition(view, index)
+                        .flatMap(TopicMetadata::openSegment);
         if (open.isEmpty()) {
             return unavailable("the group has no coordinator at the moment; try again");
         }

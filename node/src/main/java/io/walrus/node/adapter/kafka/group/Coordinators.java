@@ -3,6 +3,7 @@ package io.walrus.node.adapter.kafka.group;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
 import io.walrus.node.plane.FailingRequests;
@@ -59,8 +60,8 @@ final class Coordinators implements AutoCloseable {
     static final int GROUP_ID_LENGTH_MAX = 255;
 
     private static final List<String> PARTITION_NAMES =
-            IntStream.range(0, CommittedOffsets.PARTITIONS)
-                    .mapToObj(CommittedOffsets::nameOf)
+            IntStream.range(0, CoordinatorTopic.PARTITIONS)
+                    .mapToObj(CoordinatorTopic.KAFKA_OFFSETS::nameOf)
                     .toList();
 
     private final CommittedOffsets offsets;
@@ -123,7 +124,7 @@ final class Coordinators implements AutoCloseable {
         }
         return run(
                 api,
-                CommittedOffsets.partitionOf(group),
+                CoordinatorTopic.indexOf(group),
                 shard -> {
                     if (!shard.allows(group, mayUse)) {
                         throw forbidden(group);
@@ -147,7 +148,7 @@ final class Coordinators implements AutoCloseable {
     /** Runs a ListGroups for each partition whose open segment this node leads. */
     <T> CompletionStage<List<T>> runAll(Function<Shard, CompletionStage<T>> work) {
         return Stages.each(
-                IntStream.range(0, CommittedOffsets.PARTITIONS)
+                IntStream.range(0, CoordinatorTopic.PARTITIONS)
                         .filter(offsets::isLedHere)
                         .boxed()
                         .toList(),
@@ -158,7 +159,7 @@ final class Coordinators implements AutoCloseable {
             ApiKeys api, int index, Function<Shard, CompletionStage<T>> work) {
         // The node that sent the client here may have created the topic a moment ago.
         CompletionStage<Boolean> known =
-                CommittedOffsets.partition(metadata.view(), index).isPresent()
+                CoordinatorTopic.KAFKA_OFFSETS.partition(metadata.view(), index).isPresent()
                         ? CompletableFuture.completedStage(true)
                         : metadata.catchUp();
         return known.thenCompose(isUpToDate -> offsets.stored(index))
@@ -202,7 +203,7 @@ final class Coordinators implements AutoCloseable {
 
     /** Returns whether this node leads a group's partition and holds its lease at this moment. */
     boolean hasLease(String group) {
-        return offsets.hasLease(CommittedOffsets.partitionOf(group));
+        return offsets.hasLease(CoordinatorTopic.indexOf(group));
     }
 
     private ApiException notLoaded(int index, Reply.Err cause) {

@@ -2,6 +2,7 @@ package io.walrus.node.adapter.kafka.group;
 
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.storage.format.StoredTopic;
 import java.util.List;
@@ -68,9 +69,9 @@ public final class GroupApis implements AutoCloseable {
             KafkaServices services, String group) {
         Supplier<Optional<StoredTopic>> known =
                 () ->
-                        CommittedOffsets.partition(
-                                        services.metadata().view(),
-                                        CommittedOffsets.partitionOf(group))
+                        CoordinatorTopic.KAFKA_OFFSETS
+                                .partition(
+                                        services.metadata().view(), CoordinatorTopic.indexOf(group))
                                 .map(StoredTopic::of);
         Supplier<CompletionStage<StoredTopic>> create =
                 () ->

@@ -4,7 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
-import io.walrus.node.operation.kafkagroup.CommittedOffsets;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
 import io.walrus.node.operation.kafkagroup.StateRecord;
@@ -157,7 +157,8 @@ public final class GroupConfigs {
         if (group.length() > Coordinators.GROUP_ID_LENGTH_MAX) {
             throw Coordinators.tooLong(group);
         }
-        return CommittedOffsets.partition(view, CommittedOffsets.partitionOf(group))
+        return CoordinatorTopic.KAFKA_OFFSETS
+                .partition(view, CoordinatorTopic.indexOf(group))
                 .map(own -> ask(own, group, List.of()))
                 .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()))
                 .thenApply(
@@ -178,9 +179,10 @@ public final class GroupConfigs {
                                 throw Errors.REQUEST_TIMED_OUT.exception(err.message());
                             }
                             TopicMetadata own =
-                                    CommittedOffsets.partition(
+                                    CoordinatorTopic.KAFKA_OFFSETS
+                                            .partition(
                                                     services.metadata().view(),
-                                                    CommittedOffsets.partitionOf(group))
+                                                    CoordinatorTopic.indexOf(group))
                                             .orElseThrow(Errors.REQUEST_TIMED_OUT::exception);
                             return ask(own, group, changes);
                         })
@@ -206,9 +208,13 @@ public final class GroupConfigs {
     /** Returns the ids of the groups that have configs, whatever the client's rights are. */
     public CompletionStage<List<String>> list(ClusterMetadata view) {
         List<TopicMetadata> partitions =
-                IntStream.range(0, CommittedOffsets.PARTITIONS)
+                IntStream.range(0, CoordinatorTopic.PARTITIONS)
                         .boxed()
-                        .flatMap(index -> CommittedOffsets.partition(view, index).stream())
+                        .flatMap(
+                                index ->
+                                        CoordinatorTopic.KAFKA_OFFSETS
+                                                .partition(view, index)
+                                                .stream())
                         .toList();
         return Stages.each(partitions, this::configuredIn)
                 .thenApply(lists -> lists.stream().flatMap(List::stream).toList());

@@ -4,9 +4,9 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.transaction.Participant;
 import io.walrus.node.operation.transaction.TransactionReport;
-import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.Partition;
 import java.util.HashSet;
@@ -53,7 +53,7 @@ final class TransactionQueries {
                                                                 == TransactionState.UNKNOWN)
                                         .toList());
         CompletionStage<?> all = Refusals.caughtUp(services.metadata());
-        for (int i = 0; i < Transactions.COORDINATORS; i++) {
+        for (int i = 0; i < CoordinatorTopic.PARTITIONS; i++) {
             int coordinator = i;
             all =
                     all.thenCompose(before -> listIfServedHere(coordinator))
@@ -71,7 +71,7 @@ final class TransactionQueries {
 
     private CompletionStage<List<TransactionReport>> listIfServedHere(int coordinator) {
         ClusterMetadata view = services.metadata().view();
-        return view.topic(Transactions.topicOf(coordinator))
+        return view.topic(CoordinatorTopic.TRANSACTIONS.nameOf(coordinator))
                 .map(
                         partition ->
                                 services.brokers()

@@ -4,7 +4,7 @@ import io.walrus.node.adapter.kafka.api.KafkaReplyMemory;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
-import io.walrus.node.operation.kafkagroup.CommittedOffsets;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.OneCoordinator;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.task.ClusterClock;
@@ -44,7 +44,7 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 final class OneBroker implements AutoCloseable {
 
     static final String GROUP = "g";
-    static final int PARTITION = CommittedOffsets.partitionOf(GROUP);
+    static final int PARTITION = CoordinatorTopic.indexOf(GROUP);
     static final int SESSION_MILLIS = 10_000;
     static final int BYTES_MAX = 100_000;
 
