@@ -78,8 +78,11 @@ public final class TopicLookup {
         metadata.catchUp().thenAccept(isUpToDate -> answer(topic, question, isUpToDate));
     }
 
-    /** Answers while holding the lock, so that later calls do not overtake. */
-    private void answer(String topic, Question question, boolean isUpToDate) {
+    /**
+     * Answers under the question's lock, so that later calls do not overtake. A callback may ask
+     * another question, so two threads that answered at once could deadlock.
+     */
+    private synchronized void answer(String topic, Question question, boolean isUpToDate) {
         synchronized (question) {
             Consumer<Answer> next;
             while ((next = question.waiting.poll()) != null) {
