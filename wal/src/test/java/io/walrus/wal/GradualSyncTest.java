@@ -1,10 +1,12 @@
 package io.walrus.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.LogPaths;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Under each(), what the journal has is synced to its topic's files long before a checkpoint. */
@@ -19,7 +21,7 @@ final class GradualSyncTest {
 
     /** Whether somebody syncs a topic's file shows in that a disk which refuses it ends the log. */
     @Test
-    void manyBytesAreSyncedWithoutACheckpoint() throws InterruptedException {
+    void manyBytesAreSyncedWithoutACheckpoint() {
         var log = new LogOnDisk(FsyncPolicy.each(), Backend.MAPPED, JOURNAL_BYTES);
         log.append("first");
         log.disk.failAlways(DiskCall.FORCE, path -> LogPaths.isBelow(path, "streams"));
@@ -28,11 +30,13 @@ final class GradualSyncTest {
         for (int n = 0; n < MANY_ENTRIES && ended == null; n++) {
             ended = refusal(log, ENTRY);
         }
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (ended == null && System.nanoTime() - deadline < 0) {
+        if (ended == null) {
             // Seldom enough that no checkpoint becomes due.
-            TimeUnit.MILLISECONDS.sleep(10);
-            ended = refusal(log, "");
+            ended =
+                    await().pollInSameThread()
+                            .pollInterval(Duration.ofMillis(10))
+                            .atMost(Duration.ofSeconds(30))
+                            .until(() -> refusal(log, ""), Objects::nonNull);
         }
 
         assertThat(ended).isNotNull();

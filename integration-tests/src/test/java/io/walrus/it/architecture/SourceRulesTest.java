@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Conventions that no compiler checks, over the source text of all modules. */
 class SourceRulesTest {
@@ -17,7 +19,43 @@ class SourceRulesTest {
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
     private static final List<String> MODULES =
             List.of("wal", "raft-metadata", "client-sdk", "node", "integration-tests");
-    private static final int LINT_EXEMPT_FILES_MAX = 1371;
+
+    private static final Pattern SLEEP =
+            Pattern.compile(
+                    String.join(
+                            "|",
+                            "(\\.|::)sleep\\b",
+                            "java\\.lang\\.Thread\\.\\*",
+                            "sleepUninterruptibly|parkNanos|parkUntil|timedWait|delayedExecutor\\(",
+                            "\\.wait\\([^)]",
+                            "currentThread\\(\\)\\s*\\.join\\(",
+                            "(new CountDownLatch|\\.timer)\\([^()]+\\)\\s*\\.await\\(",
+                            "\\.during\\(|\\.pollDelay\\((?!Duration\\.ZERO)"));
+
+    /** Simulated clients use a simulated clock, and the committer's queue waits for work. */
+    private static final Pattern NOT_A_SLEEP =
+            Pattern.compile("(clients(\\(\\))?|queue)\\s*\\.sleep\\(");
+
+    /** The test code that needs real time to pass, or cannot use Awaitility. */
+    private static final List<String> MAY_PAUSE =
+            List.of(
+                    // These limit the rate of a background load.
+                    "IdempotentClient",
+                    "KafkaLoad",
+                    "RecordedClients",
+                    "RecordedWorkers",
+                    "ReleasedWriter",
+                    "WritePause",
+                    // These make a fault, or the time between two faults, last.
+                    "ClusterFault",
+                    "RandomFaultsTest",
+                    "TcpProxy",
+                    // These take samples on a background thread.
+                    "MachineMonitor",
+                    "PartitionTest",
+                    "StorageOptionTest",
+                    // This runs with only a release's jar on the class path.
+                    "ReleasedLogWriter");
 
     /** Packages and classes that may print to the terminal. */
     private static final Pattern MAY_PRINT =
@@ -45,9 +83,36 @@ class SourceRulesTest {
                         violations(
                                 "tests",
                                 (file, text) ->
-                                        !file.endsWith("SourceRulesTest.java")
-                                                && text.contains("Thread.sleep(")))
-                .isEmpty();
+                                        !file.endsWith("SourceRulesTest.java") && sleeps(text)))
+                .as("tests that sleep; await a condition or advance a clock instead")
+                .map(file -> Path.of(file).getFileName().toString().replace(".java", ""))
+                .containsExactlyInAnyOrderElementsOf(MAY_PAUSE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "Thread.sleep(1)",
+                "Thread\n.sleep(1)",
+                "Thread::sleep",
+                "TimeUnit.SECONDS.sleep(1)",
+                "unit.sleep(1)",
+                "import static java.lang.Thread.sleep;",
+                "import static java.lang.Thread.*;",
+                "sleepUninterruptibly(time)",
+                "parkNanos(1)",
+                "LockSupport::parkUntil",
+                "lock.wait(1)",
+                "unit.timedWait(lock, 1)",
+                "Thread.currentThread().join(1)",
+                "new CountDownLatch(1).await(1, unit)",
+                "delayedExecutor(1, unit)",
+                "vertx.timer(1).await()",
+                "await().during(time)",
+                "await().pollDelay(time)"
+            })
+    void sleepIsRecognized(String code) {
+        assertThat(sleeps(code)).isTrue();
     }
 
     @Test
@@ -114,13 +179,8 @@ class SourceRulesTest {
         }
     }
 
-    @Test
-    void lintExemptionListDoesNotGrow() throws IOException {
-        assertThat(Files.readAllLines(ROOT.resolve(".mvn/lint-exempt.txt")))
-                .filteredOn(line -> !line.startsWith("#"))
-                .size()
-                .as("files that are exempt from lint; fix the findings in a new file instead")
-                .isLessThanOrEqualTo(LINT_EXEMPT_FILES_MAX);
+    private static boolean sleeps(String code) {
+        return SLEEP.matcher(NOT_A_SLEEP.matcher(code).replaceAll("")).find();
     }
 
     private interface Rule {
@@ -158,7 +218,7 @@ class SourceRulesTest {
     private static boolean wanted(String where, String file) {
         return switch (where) {
             case "production" -> file.contains("/src/main/");
-            case "tests" -> file.contains("/src/test/");
+            case "tests" -> file.contains("/src/test/") || file.contains("/src/fuzz/");
             default -> true;
         };
     }

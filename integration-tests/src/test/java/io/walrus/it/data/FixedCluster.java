@@ -1,5 +1,7 @@
 package io.walrus.it.data;
 
+import static org.awaitility.Awaitility.await;
+
 import io.walrus.it.process.LoadedJar;
 import io.walrus.it.process.NodeUnderTest;
 import io.walrus.it.process.NodesUnderTest;
@@ -10,12 +12,12 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -172,12 +174,14 @@ final class FixedCluster implements AutoCloseable {
      */
     String askUntilThereIsALeader(int turnOf, String request) throws IOException {
         long endNanos = System.nanoTime() + LEADER_NANOS_MAX;
-        String reply = ask(turnOf, request);
-        while (reply.startsWith(NO_LEADER) && System.nanoTime() - endNanos < 0) {
-            LockSupport.parkNanos(10_000_000);
-            reply = ask(turnOf, request);
-        }
-        return reply;
+        return await().dontCatchUncaughtExceptions()
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(10))
+                .forever()
+                .until(
+                        () -> ask(turnOf, request),
+                        reply -> !reply.startsWith(NO_LEADER) || System.nanoTime() - endNanos >= 0);
     }
 
     /**

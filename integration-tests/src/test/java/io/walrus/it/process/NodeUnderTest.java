@@ -1,17 +1,19 @@
 package io.walrus.it.process;
 
+import static org.awaitility.Awaitility.await;
+
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.condition.OS;
@@ -201,9 +203,11 @@ public final class NodeUnderTest implements AutoCloseable {
         }
         new ProcessBuilder("kill", "-QUIT", Long.toString(pid())).start();
         long endNanos = System.nanoTime() + DUMP_NANOS_MAX;
-        while (isAlive() && !hasDumped() && System.nanoTime() - endNanos < 0) {
-            LockSupport.parkNanos(10_000_000);
-        }
+        await().dontCatchUncaughtExceptions()
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(10))
+                .forever()
+                .until(() -> !isAlive() || hasDumped() || System.nanoTime() - endNanos >= 0);
     }
 
     private boolean hasDumped() {

@@ -16,11 +16,11 @@ import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,6 +41,7 @@ final class LateLeaseTest {
 
     @TempDir private Path dir;
     private final ExecutorService workers = Executors.newFixedThreadPool(2);
+    private final AtomicInteger leaseChecks = new AtomicInteger();
     private volatile Lease lease = Lease.HELD;
     private DurableQuorum quorum;
     private SegmentStore store;
@@ -56,6 +57,7 @@ final class LateLeaseTest {
 
                     @Override
                     public boolean isLate(SegmentId segment, long epoch) {
+                        leaseChecks.incrementAndGet();
                         return lease == Lease.LATE;
                     }
                 };
@@ -81,7 +83,9 @@ final class LateLeaseTest {
     @Test
     void anEntryIsAcknowledgedOnceTheLeaseIsRenewed() {
         CompletableFuture<AppendOutcome> outcome = writtenWhileTheLeaseEnds();
-        await().during(Duration.ofMillis(100)).until(() -> !outcome.isDone());
+        int checks = leaseChecks.get();
+        await().until(() -> leaseChecks.get() >= checks + 3);
+        assertThat(outcome).isNotDone();
 
         lease = Lease.HELD;
 
