@@ -80,4 +80,12 @@ final class ReportJsonTest {
         assertThat(ReportJson.write(ReportJson.read(new JsonObject(json), Sparse.class)).encode())
                 .isEqualTo(json);
     }
+
+    @Test
+    void camelCaseAppliesToNestedRecordsButNotToExplicitKeys() {
+        record Page(List<Place> allPlaces, @ReportJson.Key("is_last") boolean isLast) {}
+
+        assertThat(ReportJson.writeCamelCase(new Page(List.of(new Place("a")), true)).encode())
+                .isEqualTo("{\"allPlaces\":[{\"zoneName\":\"a\"}],\"is_last\":true}");
+    }
 }
