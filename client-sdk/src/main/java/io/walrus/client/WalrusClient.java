@@ -21,7 +21,7 @@ import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.MissingSegments;
 import io.walrus.report.ReportJson;
-import io.walrus.report.ServerInfo;
+import io.walrus.report.ServerReport;
 import io.walrus.report.SetAsideList;
 import io.walrus.report.TopicState;
 import java.time.Instant;
@@ -570,8 +570,8 @@ public interface WalrusClient {
     }
 
     /** Returns the version and the limits of the node that handles the request. */
-    default Future<ServerInfo> serverInfo() {
-        return report(new Command.Hello(), ServerInfo.class);
+    default Future<ServerReport> serverReport() {
+        return report(new Command.Hello(), ServerReport.class);
     }
 
     /** Lists the segments of all topics that no node can supply. */

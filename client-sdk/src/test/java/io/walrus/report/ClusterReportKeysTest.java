@@ -51,7 +51,7 @@ final class ClusterReportKeysTest {
     @Test
     void helloKeepsItsKeys() {
         assertRoundTrip(
-                ServerInfo.class,
+                ServerReport.class,
                 """
                 {"server":"walrus","version":"v","node":1,"store":"s","frame_bytes_max":1,
                  "frame_margin_bytes":2,"record_bytes_max":0,"records":false,"auth":false,

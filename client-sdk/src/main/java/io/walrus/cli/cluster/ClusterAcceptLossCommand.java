@@ -5,9 +5,7 @@ import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.protocol.LossCommand;
-import io.walrus.protocol.Reply;
 import io.walrus.report.MissingSegments;
-import io.walrus.report.ReportJson;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -99,9 +97,7 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
     }
 
     private static MissingSegments ask(ServerConnection connection, LossCommand request) {
-        return ReportJson.read(
-                ServerConnection.json((Reply.Json) connection.call(request)),
-                MissingSegments.class);
+        return ServerConnection.report(connection.call(request), MissingSegments.class);
     }
 
     private static String describe(MissingSegments.Segment segment) {

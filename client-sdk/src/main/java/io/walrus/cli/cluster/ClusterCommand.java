@@ -8,7 +8,6 @@ import io.walrus.cli.retention.ClusterRetentionCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.report.MetricsReport;
-import io.walrus.report.ReportJson;
 import java.util.function.Function;
 import picocli.CommandLine;
 
@@ -35,9 +34,7 @@ public final class ClusterCommand extends Subcommand.Parent {
         String text =
                 format == OutputFormat.JSON
                         ? metrics.text()
-                        : table.apply(
-                                ReportJson.read(
-                                        ServerConnection.json(metrics), MetricsReport.class));
+                        : table.apply(ServerConnection.report(metrics, MetricsReport.class));
         command.root().writeLine(text);
     }
 

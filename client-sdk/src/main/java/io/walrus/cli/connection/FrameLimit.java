@@ -10,7 +10,7 @@ import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.report.ReportJson;
-import io.walrus.report.ServerInfo;
+import io.walrus.report.ServerReport;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,7 +34,7 @@ public record FrameLimit(int bytesMax, int marginBytes, int recordBytesMax) {
     public static FrameLimit of(Reply hello) {
         JsonObject json =
                 hello instanceof Reply.Json text ? ServerConnection.json(text) : new JsonObject();
-        ServerInfo server = ReportJson.read(json, ServerInfo.class);
+        ServerReport server = ReportJson.read(json, ServerReport.class);
         return new FrameLimit(
                 server.frameBytesMax() == 0 ? FrameParser.FRAME_BYTES_MAX : server.frameBytesMax(),
                 Math.min(FrameParser.MARGIN_BYTES, server.frameMarginBytes()),

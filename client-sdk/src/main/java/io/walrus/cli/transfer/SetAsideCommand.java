@@ -72,10 +72,7 @@ public final class SetAsideCommand extends Subcommand.Parent {
             SetAsideList page;
             do {
                 var request = new SetAsideRequest.ListSetAside(topics, copies.size());
-                page =
-                        ReportJson.read(
-                                ServerConnection.json((Reply.Json) connection.call(request)),
-                                SetAsideList.class);
+                page = ServerConnection.report(connection.call(request), SetAsideList.class);
                 copies.addAll(page.copies());
             } while (copies.size() < page.count());
             return copies;

@@ -5,7 +5,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClient;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.TopicRecord;
-import io.walrus.report.ServerInfo;
+import io.walrus.report.ServerReport;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -44,10 +44,10 @@ final class RecordKeys {
             return Future.succeededFuture();
         }
         askedNanos = nanoClock.getAsLong();
-        return client.serverInfo().map(this::learn).otherwiseEmpty().mapEmpty();
+        return client.serverReport().map(this::learn).otherwiseEmpty().mapEmpty();
     }
 
-    private ServerInfo learn(ServerInfo server) {
+    private ServerReport learn(ServerReport server) {
         if (server.records()) {
             frameBytesMax = server.frameBytesMax();
         }

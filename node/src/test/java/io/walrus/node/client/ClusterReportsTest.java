@@ -8,7 +8,7 @@ import io.walrus.client.WalrusClient;
 import io.walrus.node.NodeFixture;
 import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
-import io.walrus.report.ServerInfo;
+import io.walrus.report.ServerReport;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +35,7 @@ final class ClusterReportsTest {
             assertThat(health.featureLevel().orElseThrow().current())
                     .isEqualTo(metrics.featureLevel());
 
-            ServerInfo server = await(client.serverInfo());
+            ServerReport server = await(client.serverReport());
             assertThat(server.verbs()).contains("PUT");
             assertThat(server.store()).isEmpty();
 

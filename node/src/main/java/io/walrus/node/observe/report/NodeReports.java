@@ -16,7 +16,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.MetricsReport.LogIndex;
 import io.walrus.report.ReportJson;
-import io.walrus.report.ServerInfo;
+import io.walrus.report.ServerReport;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
@@ -195,7 +195,7 @@ public final class NodeReports {
     /** What this server is. Only other nodes are told the id of its store. */
     public String hello(boolean wantsToken, boolean isPeer) {
         var hello =
-                new ServerInfo(
+                new ServerReport(
                         "walrus",
                         server.version(),
                         raft.get().nodeId(),

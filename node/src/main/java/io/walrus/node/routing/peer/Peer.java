@@ -4,7 +4,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.client.ServerCheck;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.report.ReportJson;
-import io.walrus.report.ServerInfo;
+import io.walrus.report.ServerReport;
 import java.util.Optional;
 
 /**
@@ -25,7 +25,7 @@ public record Peer(int nodeId, String storeId, String address) implements Server
     /** Releases before 0.3.0 report their node, but not their store. */
     @Override
     public Optional<String> mismatch(JsonObject hello) {
-        ServerInfo found = ReportJson.read(hello, ServerInfo.class);
+        ServerReport found = ReportJson.read(hello, ServerReport.class);
         int foundNode = found.node();
         if (foundNode != nodeId) {
             return Optional.of("expected node %d, found node %d".formatted(nodeId, foundNode));

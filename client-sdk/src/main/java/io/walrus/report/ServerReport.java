@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param records whether the cluster has enabled records
  * @param auth whether a token is required
  */
-public record ServerInfo(
+public record ServerReport(
         String server,
         String version,
         int node,
