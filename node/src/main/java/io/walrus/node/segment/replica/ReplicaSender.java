@@ -11,6 +11,7 @@ import io.walrus.node.task.Stages;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 
 /**
@@ -105,6 +106,7 @@ final class ReplicaSender {
     /** The leader has written these; called in order. */
     void written(long offset, List<Buffer> entries, long bytes) {
         long to = offset + TimedEntry.count(entries);
+        Write sent = null;
         synchronized (this) {
             if (confirmed == end) {
                 progressNanos = scheduler.nanoTime();
@@ -117,12 +119,16 @@ final class ReplicaSender {
                 return;
             }
             if (!isBehind && inFlightBytes <= inFlightBytesMax() && !waitsForNode()) {
-                send(offset, to, entries, bytes);
-                return;
+                sent = send(offset, to, entries, bytes);
+            } else {
+                isBehind = true;
             }
-            isBehind = true;
         }
-        catchUp();
+        if (sent != null) {
+            sent.awaitReply();
+        } else {
+            catchUp();
+        }
     }
 
     /** A node that is down costs no timer and no read of the log per segment. */
@@ -135,19 +141,35 @@ final class ReplicaSender {
     }
 
     /** Under the lock, which keeps the order. */
-    private void send(long offset, long to, List<Buffer> entries, long bytes) {
-        int now = attempt;
+    private Write send(long offset, long to, List<Buffer> entries, long bytes) {
         next = to;
         inFlightBytes += bytes;
         CompletionStage<Reply> answer = line.send(offset, entries);
         Reservation reserved = budget.newReservation();
         reserved.add(bytes);
-        Stages.onComplete(
-                answer,
-                (result, failure) -> {
-                    reserved.close();
-                    answered(now, offset, to, bytes, result);
-                });
+        return new Write(this, attempt, offset, to, bytes, reserved, answer);
+    }
+
+    private record Write(
+            ReplicaSender sender,
+            int attempt,
+            long from,
+            long to,
+            long bytes,
+            Reservation reserved,
+            CompletionStage<Reply> answer)
+            implements BiConsumer<Reply, Throwable> {
+
+        /** Call this without the lock, since an early reply acknowledges appends on this thread. */
+        void awaitReply() {
+            Stages.onComplete(answer, this);
+        }
+
+        @Override
+        public void accept(Reply result, Throwable failure) {
+            reserved.close();
+            sender.answered(attempt, from, to, bytes, result);
+        }
     }
 
     /**
@@ -238,6 +260,7 @@ final class ReplicaSender {
      * @param entries null if the log refused
      */
     private void read(long from, List<Buffer> entries) {
+        Write sent = null;
         synchronized (this) {
             isReading = false;
             if (isClosed) {
@@ -248,12 +271,16 @@ final class ReplicaSender {
                 return;
             }
             if (from == next) {
-                send(
-                        from,
-                        from + TimedEntry.count(entries),
-                        entries,
-                        entries.stream().mapToLong(Buffer::length).sum());
+                sent =
+                        send(
+                                from,
+                                from + TimedEntry.count(entries),
+                                entries,
+                                entries.stream().mapToLong(Buffer::length).sum());
             }
+        }
+        if (sent != null) {
+            sent.awaitReply();
         }
         catchUp();
     }

@@ -28,6 +28,8 @@ final class ReplicaSenderTest {
     private final MemoryBudget budget = new MemoryBudget(64 << 20);
     private long told;
 
+    private boolean isInstant;
+    private boolean wasToldUnderLock;
     private boolean isDown;
     private boolean isSilent;
     private final Deque<Runnable> awaitingNode = new ArrayDeque<>();
@@ -36,11 +38,7 @@ final class ReplicaSenderTest {
 
     private final ReplicaSender sender =
             new ReplicaSender(
-                    new Wire(),
-                    count -> told = Math.max(told, count),
-                    scheduler,
-                    new FailureLog(() -> "sending"),
-                    budget);
+                    new Wire(), this::confirm, scheduler, new FailureLog(() -> "sending"), budget);
 
     @Test
     void entriesGoOutAsTheyAreWritten() {
@@ -169,6 +167,25 @@ final class ReplicaSenderTest {
         assertThat(told).isEqualTo(log.size());
     }
 
+    /** An acknowledgement may append to another topic, and so take another sender's lock. */
+    @Test
+    void earlyReplyIsHandledWithoutTheLock() {
+        isInstant = true;
+        write(3);
+        isSilent = true;
+        write(2);
+        isSilent = false;
+        awaitingNode.remove().run();
+
+        assertThat(told).isEqualTo(5);
+        assertThat(wasToldUnderLock).isFalse();
+    }
+
+    private void confirm(long count) {
+        told = Math.max(told, count);
+        wasToldUnderLock |= Thread.holdsLock(sender);
+    }
+
     private void write(int count) {
         long offset = log.size();
         List<Buffer> entries = new ArrayList<>();
@@ -209,6 +226,9 @@ final class ReplicaSenderTest {
                             reply.complete(new Reply.Place(1, replica.size()));
                         }
                     });
+            if (isInstant) {
+                deliver();
+            }
             return reply;
         }
 
