@@ -5,15 +5,15 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.append.AppendListener;
-import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.operation.kafkagroup.StateRecord;
 import io.walrus.node.operation.topic.NewTopic;
-import io.walrus.node.storage.Usage;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.ReadableEntries;
+import io.walrus.report.GroupReport;
+import io.walrus.report.Usage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -119,7 +119,7 @@ public interface DataPlane {
     CompletionStage<List<String>> groups(StoredTopic partition);
 
     /** Returns the state of a group in one partition, from its coordinator. */
-    CompletionStage<GroupStatus> group(StoredTopic partition, String group);
+    CompletionStage<GroupReport> group(StoredTopic partition, String group);
 
     /**
      * Returns the offset that each Kafka group has committed in a partition. Fails unless all

@@ -5,6 +5,6 @@ package io.walrus.node.plane;
  * its append, so both values are bounds, and a search must read the record.
  *
  * @param offset in the segment; no earlier record is dated that late
- * @param latestMillis no record is dated later
+ * @param latest in milliseconds since 1970; no record is dated later
  */
-public record IndexedTimestamp(long offset, long latestMillis) {}
+public record IndexedTimestamp(long offset, long latest) {}

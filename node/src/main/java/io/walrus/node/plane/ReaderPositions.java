@@ -5,13 +5,14 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stages;
+import io.walrus.report.GroupReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -29,9 +30,7 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
 
     /** Returns the first unfinished entry of each work-queue group. */
     public CompletionStage<List<CursorPosition>> ofGroups(TopicMetadata partition) {
-        return eachGroup(
-                partition,
-                group -> new CursorPosition(group.report().segment(), group.report().offset()));
+        return eachGroup(partition, group -> new CursorPosition(group.segment(), group.offset()));
     }
 
     /** Returns the places that the shared cursor and the work-queue groups refer to. */
@@ -40,8 +39,9 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
                         partition,
                         group ->
                                 new InUse(
-                                        group.report().segment(),
-                                        group.nextSegment().orElse(Integer.MAX_VALUE)))
+                                        group.segment(),
+                                        Objects.requireNonNullElse(
+                                                group.nextSegment(), Integer.MAX_VALUE)))
                 .thenCombine(
                         ofSharedCursor(StoredTopic.of(partition)),
                         (groups, shared) -> {
@@ -52,7 +52,7 @@ public record ReaderPositions(DataPlane plane, MetadataService metadata) {
     }
 
     private <T> CompletionStage<List<T>> eachGroup(
-            TopicMetadata partition, Function<GroupStatus, T> fact) {
+            TopicMetadata partition, Function<GroupReport, T> fact) {
         StoredTopic stored = StoredTopic.of(partition);
         Function<String, CompletionStage<T>> ask =
                 name -> plane.group(stored, name).thenApply(fact);

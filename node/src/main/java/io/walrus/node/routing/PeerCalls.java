@@ -5,7 +5,6 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
-import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.plane.IndexedTimestamp;
 import io.walrus.node.plane.KafkaGroupCodecs;
@@ -14,7 +13,6 @@ import io.walrus.node.plane.KafkaGroupStatus;
 import io.walrus.node.plane.RecordPage;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
-import io.walrus.node.storage.Usage;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
@@ -24,6 +22,8 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TimestampCommand;
 import io.walrus.protocol.UsageCommand;
+import io.walrus.report.GroupReport;
+import io.walrus.report.Usage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -135,7 +135,7 @@ public final class PeerCalls {
         return new PeerCall<>(new GroupCommand.Names(topic), ReplyCodecs.NAMES);
     }
 
-    public static PeerCall<GroupStatus> group(String topic, String group) {
+    public static PeerCall<GroupReport> group(String topic, String group) {
         return new PeerCall<>(new GroupCommand.State(topic, group), ReplyCodecs.GROUP);
     }
 

@@ -3,12 +3,11 @@ package io.walrus.node.plane;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.client.OffsetRange;
-import io.walrus.metadata.CursorPosition;
-import io.walrus.node.operation.group.GroupReport;
-import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.protocol.Reply;
+import io.walrus.report.Excess;
+import io.walrus.report.GroupReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,7 +20,8 @@ final class ReplyCodecsTest {
 
     private static final GroupReport REPORT =
             new GroupReport(
-                    "t", "g", 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, "dead", true, 13L, null);
+                    "t", "g", 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, "dead", true, 20, 21, 13L,
+                    null, 2, 5L, 11, 0);
 
     private static final String REPORT_FIELDS =
             "'topic':'t','group':'g','waiting':1,'blocked':2,'delayed':3,'taken':4,'overdue':5,'redelivered':6,'dead_letters':7,'missed':8,'oldest_millis':9,'segment':10,'offset':11,'max_deliveries':12,'dead_letter_topic':'dead','by_key':true";
@@ -31,6 +31,11 @@ final class ReplyCodecsTest {
 
     @Test
     void repliesAboutTopicsKeepTheirFields() {
+        assertReply(
+                ReplyCodecs.TIMESTAMP,
+                Optional.of(new IndexedTimestamp(0, 5)),
+                "{'offset':0,'latest':5}");
+        assertReply(ReplyCodecs.TIMESTAMP, Optional.empty(), "{}");
         assertReply(ReplyCodecs.OFFSET, 7L, "{'offset':7}");
         assertReply(ReplyCodecs.OFFSETS, new OffsetRange(3, 9), "{'start':3,'end':9}");
         assertReply(
@@ -45,13 +50,7 @@ final class ReplyCodecsTest {
         assertReply(ReplyCodecs.REDRIVEN, 4L, "{'returned':4}");
         assertReply(
                 ReplyCodecs.GROUP,
-                new GroupStatus(
-                        REPORT,
-                        20,
-                        21,
-                        Optional.of(new CursorPosition(2, 5)),
-                        Optional.of(11),
-                        Optional.empty()),
+                REPORT,
                 "{"
                         + REPORT_FIELDS
                         + ",'topic_id':20,'group_id':21,'last_take_millis':13,'start_segment':2,'start_offset':5,'next_segment':11}");
@@ -59,35 +58,28 @@ final class ReplyCodecsTest {
 
     @Test
     void groupOfAnEarlierReleaseLacksOnlyTheLaterFields() {
-        GroupStatus status =
+        GroupReport status =
                 ReplyCodecs.GROUP.decode(
                         json(
                                 "{'topic':'t','group':'g','waiting':1,'segment':2,'offset':3,'max_deliveries':4,'dead_letter_topic':'d'}"));
 
-        assertThat(status.report())
+        assertThat(status)
                 .isEqualTo(
                         new GroupReport(
-                                "t", "g", 1, 0, 0, 0, 0, 0, 0, 0, 0, 2, 3, 4, "d", false, null,
-                                null));
-        assertThat(status.start()).isEmpty();
+                                "t", "g", 1, 0, 0, 0, 0, 0, 0, 0, 0, 2, 3, 4, "d", false, 0, 0,
+                                null, null, null, null, null, 0));
     }
 
     @Test
     void groupOfAWholeTopicAddsCountsAndHasNoPlace() {
         var other =
                 new GroupReport(
-                        "t@1", "g", 1, 1, 1, 1, 1, 1, 1, 1, 90, 1, 1, 1, "x", false, 30L, 40L);
-        Optional<CursorPosition> start = Optional.of(CursorPosition.START);
+                        "t@1", "g", 1, 1, 1, 1, 1, 1, 1, 1, 90, 1, 1, 1, "x", false, 22, 23, 30L,
+                        40L, 1, 0L, 3, 0);
 
         assertReply(
                 ReplyCodecs.GROUP,
-                GroupStatus.total(
-                        "t",
-                        List.of(
-                                new GroupStatus(
-                                        REPORT, 20, 21, start, Optional.of(3), Optional.empty()),
-                                new GroupStatus(
-                                        other, 22, 23, start, Optional.of(3), Optional.empty()))),
+                GroupReport.total("t", List.of(REPORT, other)),
                 "{'topic':'t','group':'g','waiting':2,'blocked':3,'delayed':4,'taken':5,'overdue':6,'redelivered':7,'dead_letters':8,'missed':9,'oldest_millis':90,'segment':0,'offset':0,'max_deliveries':12,'dead_letter_topic':'dead','by_key':true,'topic_id':20,'group_id':21,'last_take_millis':13,'last_ack_millis':40,'partitions':2}");
     }
 

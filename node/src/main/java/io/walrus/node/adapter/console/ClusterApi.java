@@ -12,12 +12,12 @@ import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.page.Listing;
 import io.walrus.node.observe.page.TopicPages;
 import io.walrus.node.observe.page.TransactionPages;
-import io.walrus.node.operation.transaction.participant.PartitionStatus;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Failures;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.report.PartitionStatus;
 import io.walrus.report.ReportJson;
 import java.util.List;
 import java.util.Optional;
@@ -175,11 +175,10 @@ final class ClusterApi {
         }
 
         private CompletionStage<? extends Record> transaction() {
-            record Shown(Object total, Object transactions) {}
+
             try {
                 return new TransactionPages(query)
-                        .show(new TransactionCommand.Show(true, required("number")))
-                        .thenApply(list -> new Shown(list.get("total"), list.get("transactions")));
+                        .show(new TransactionCommand.Show(true, required("number")));
             } catch (IllegalArgumentException malformed) {
                 throw new RequestRefused(400, String.valueOf(malformed.getMessage()));
             }

@@ -3,7 +3,7 @@ package io.walrus.node.adapter.console;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.TopicPages;
-import io.walrus.node.operation.transaction.participant.PartitionStatus;
+import io.walrus.report.PartitionStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;

@@ -1,17 +1,15 @@
 package io.walrus.node.adapter.tcp;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.vertx.core.Context;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.TransactionPages;
+import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.Right;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
-import java.util.LinkedHashMap;
+import io.walrus.report.TransactionList;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -35,8 +33,6 @@ final class TransactionListing {
         }
     }
 
-    private static final SnakeCaseStrategy SNAKE_CASE = new SnakeCaseStrategy();
-
     private TransactionListing() {}
 
     static CompletionStage<Reply> answer(
@@ -44,28 +40,10 @@ final class TransactionListing {
         Executor worker = task -> context.executeBlocking(Executors.callable(task), false);
         ClusterQuery query = queries.start(worker, new TokenScope(gate));
         var pages = new TransactionPages(query);
-        CompletionStage<ObjectNode> report =
+        CompletionStage<TransactionList> report =
                 command instanceof TransactionCommand.Show show ? pages.show(show) : pages.oldest();
         CompletionStage<Reply> reply =
-                report.thenApplyAsync(
-                        page -> new Reply.Json(inSnakeCase(query.withProblems(page)).toString()),
-                        worker);
+                report.thenApplyAsync(ReplyCodec.of(TransactionList.class)::encode, worker);
         return reply.whenComplete((page, failure) -> query.end());
-    }
-
-    /** The keys of the wire protocol are in snake case, unlike those of the HTTP API. */
-    private static JsonNode inSnakeCase(JsonNode json) {
-        json.forEach(TransactionListing::inSnakeCase);
-        if (json instanceof ObjectNode object) {
-            var renamed = new LinkedHashMap<String, JsonNode>();
-            object.properties()
-                    .forEach(
-                            field ->
-                                    renamed.put(
-                                            SNAKE_CASE.translate(field.getKey()),
-                                            field.getValue()));
-            object.removeAll().setAll(renamed);
-        }
-        return json;
     }
 }

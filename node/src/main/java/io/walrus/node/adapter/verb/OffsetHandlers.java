@@ -1,22 +1,16 @@
 package io.walrus.node.adapter.verb;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.node.operation.read.EntryCounter;
 import io.walrus.node.operation.routed.RoutedOffsets;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.report.EntryCount;
 
 /** Answers LOCATE, OFFSETOF, OFFSETS and COUNT, the questions about topic offsets. */
 public final class OffsetHandlers implements VerbTable.Feature {
 
-    private static final ReplyCodec<EntryCounter.Count> COUNT =
-            ReplyCodec.json(
-                    count -> JsonObject.of("entries", count.entries(), "exact", count.isExact()),
-                    json ->
-                            new EntryCounter.Count(
-                                    json.getLong("entries"), json.getBoolean("exact")));
+    private static final ReplyCodec<EntryCount> COUNT = ReplyCodec.of(EntryCount.class);
 
     private final RoutedOffsets offsets;
 

@@ -11,13 +11,11 @@ import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
-import io.walrus.node.operation.group.GroupReport;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.operation.topic.EndedGuarantee;
 import io.walrus.node.operation.topic.SettingsChange;
-import io.walrus.node.plane.Consequences;
-import io.walrus.node.plane.Consequences.Counts;
 import io.walrus.node.plane.DataPlane;
+import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -35,6 +33,9 @@ import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import io.walrus.report.Consequences;
+import io.walrus.report.Consequences.Counts;
+import io.walrus.report.GroupReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -79,7 +80,7 @@ public final class Previews implements VerbTable.Feature {
 
     @Override
     public void register(VerbTable verbs) {
-        verbs.onAnyNode(PreviewCommand.class, Consequences.CODEC, this::answer);
+        verbs.onAnyNode(PreviewCommand.class, ReplyCodec.of(Consequences.class), this::answer);
     }
 
     CompletionStage<Consequences> answer(TopicMetadata topic, PreviewCommand preview) {
@@ -102,7 +103,7 @@ public final class Previews implements VerbTable.Feature {
         }
         if (changes.get(0) instanceof GroupCommand.Set set) {
             return plane.group(stored, set.group())
-                    .thenApply(status -> ofGroup(view, topic, status.report(), set));
+                    .thenApply(status -> ofGroup(view, topic, status, set));
         }
         try {
             return ofSettings(view, topic, changes);
@@ -270,9 +271,9 @@ public final class Previews implements VerbTable.Feature {
             Counts counts) {
         return new Consequences(
                 changes,
-                retention(view.retentionOf(topic)),
+                retention(view.retentionOf(topic)).word(),
                 !view.limitsApplyTo(topic),
-                ended,
+                ended.stream().map(EndedGuarantee::report).toList(),
                 counts);
     }
 

@@ -7,7 +7,6 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.operation.routed.RoutedRemovals;
 import io.walrus.node.operation.topic.TopicChanges;
-import io.walrus.node.plane.Excess;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.segment.retention.RetentionMonitor;
 import io.walrus.node.segment.retention.RetentionPlan;
@@ -17,6 +16,7 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.protocol.UsageCommand;
+import io.walrus.report.Excess;
 import java.util.concurrent.CompletionStage;
 
 /** Sets how much of a topic is kept, trims it, and reports what a rule would remove. */

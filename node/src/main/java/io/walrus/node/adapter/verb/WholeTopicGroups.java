@@ -4,7 +4,6 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.group.InheritedGroups;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
@@ -17,6 +16,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.GroupReport;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +65,7 @@ final class WholeTopicGroups {
             answer.completeWith(
                     ReplyCodecs.GROUP,
                     askAll(sent, ReplyCodecs.GROUP)
-                            .thenApply(each -> GroupStatus.total(sent.topic(), each)));
+                            .thenApply(each -> GroupReport.total(sent.topic(), each)));
         } else if (command instanceof GroupCommand.Redrive) {
             answer.completeWith(
                     ReplyCodecs.REDRIVEN,

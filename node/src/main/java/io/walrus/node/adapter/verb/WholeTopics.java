@@ -2,7 +2,6 @@ package io.walrus.node.adapter.verb;
 
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.plane.Excess;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Answer;
@@ -16,6 +15,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.Excess;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;

@@ -6,8 +6,6 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.append.AppendListener;
 import io.walrus.node.operation.group.EntrySource;
-import io.walrus.node.operation.group.GroupReport;
-import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.group.Groups;
 import io.walrus.node.operation.read.EntryCollector;
 import io.walrus.node.operation.read.EntryForm;
@@ -21,6 +19,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.write.SegmentWriters;
 import io.walrus.protocol.ReadableEntries;
+import io.walrus.report.GroupReport;
 import java.util.concurrent.CompletionStage;
 
 /** What groups use of their node, by the ways of all other requests. */
@@ -60,7 +59,7 @@ final class GroupNode implements Groups.Node {
 
     @Override
     public CompletionStage<GroupReport> report(StoredTopic partition, String group) {
-        return plane.group(partition, group).thenApply(GroupStatus::report);
+        return plane.group(partition, group);
     }
 
     @Override

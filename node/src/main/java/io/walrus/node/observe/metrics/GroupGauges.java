@@ -1,7 +1,7 @@
 package io.walrus.node.observe.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.walrus.node.operation.group.GroupReport;
+import io.walrus.report.GroupReport;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package io.walrus.node.observe.page;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.NodeMetadata;
@@ -275,12 +274,6 @@ public final class ClusterQuery {
 
     public synchronized Problems problems() {
         return new Problems(List.copyOf(problems), problemCount);
-    }
-
-    /** Adds the first problems, and the number of all of them, to a page. */
-    public synchronized ObjectNode withProblems(ObjectNode page) {
-        problems.forEach(page.putArray("problems")::add);
-        return page.put("problemCount", problemCount);
     }
 
     /** Abandons the unanswered requests, and cancels the timer. */

@@ -6,10 +6,9 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.page.Listing.Page;
 import io.walrus.node.observe.page.TopicPages.PartitionName;
-import io.walrus.node.operation.group.GroupReport;
-import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.group.InheritedGroups;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.report.GroupReport;
 import io.walrus.report.ReportJson.Inline;
 import io.walrus.report.ReportJson.OmitEmpty;
 import java.util.Comparator;
@@ -166,9 +165,7 @@ public final class GroupPages {
                 stateTopic(partition, group).orElse(partition),
                 partition,
                 "group " + group + " of " + ClientTopics.nameOf(partition),
-                plane ->
-                        plane.group(StoredTopic.of(partition), group)
-                                .thenApply(GroupStatus::report));
+                plane -> plane.group(StoredTopic.of(partition), group));
     }
 
     /** Empty if no coordinator has answered, so that an unknown count is not shown as 0. */

@@ -1,7 +1,5 @@
 package io.walrus.node.observe.page;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
@@ -9,12 +7,12 @@ import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.status.ReaderLags;
-import io.walrus.node.operation.group.GroupStatus;
-import io.walrus.node.operation.transaction.participant.PartitionStatus;
 import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.ReadableEntries;
+import io.walrus.report.PartitionStatus;
+import io.walrus.report.TransactionList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +41,8 @@ final class HeldReaders {
         this.query = query;
     }
 
-    CompletionStage<List<ObjectNode>> behind(long transaction, TopicMetadata partition) {
+    CompletionStage<List<TransactionList.Reader>> behind(
+            long transaction, TopicMetadata partition) {
         return statuses.computeIfAbsent(partition.id(), id -> TopicPages.statusOf(query, partition))
                 .thenCombineAsync(
                         readers.computeIfAbsent(partition.id(), id -> readersOf(partition)),
@@ -54,7 +53,7 @@ final class HeldReaders {
                 .thenCompose(rows -> query.each(rows, row -> row));
     }
 
-    private List<CompletionStage<ObjectNode>> rows(
+    private List<CompletionStage<TransactionList.Reader>> rows(
             long transaction, TopicMetadata partition, PartitionStatus status, List<Reader> all) {
         long first =
                 status.open().stream()
@@ -64,7 +63,7 @@ final class HeldReaders {
                         .orElse(-1);
         ReadableEntries entries =
                 ReaderLags.readable(partition, new OffsetRange(status.start(), status.end()));
-        var rows = new ArrayList<CompletionStage<ObjectNode>>();
+        var rows = new ArrayList<CompletionStage<TransactionList.Reader>>();
         for (Reader reader : all) {
             long offset = Math.max(status.start(), reader.offset());
             // Every partition has a shared cursor, but in most of them it never moves.
@@ -73,17 +72,18 @@ final class HeldReaders {
                             && offset == status.start()
                             && offset < first;
             if (offset <= first && !isUnused) {
-                ObjectNode row =
-                        JsonNodeFactory.instance
-                                .objectNode()
-                                .put("kind", reader.kind())
-                                .put("name", reader.name())
-                                .put("topic", ClientTopics.nameOf(partition))
-                                .put("offset", offset)
-                                .put("stopsAt", first);
+                String topic = ClientTopics.nameOf(partition);
                 rows.add(
                         TopicPages.lagAt(query, partition, entries, offset)
-                                .thenApply(lag -> row.put("lag", lag)));
+                                .thenApply(
+                                        lag ->
+                                                new TransactionList.Reader(
+                                                        reader.kind,
+                                                        reader.name,
+                                                        topic,
+                                                        offset,
+                                                        first,
+                                                        lag)));
             }
         }
         return rows;
@@ -125,9 +125,7 @@ final class HeldReaders {
                         store,
                         partition,
                         "group %s of %s".formatted(name, ClientTopics.nameOf(partition)),
-                        plane ->
-                                plane.group(StoredTopic.of(partition), name)
-                                        .thenApply(GroupStatus::report))
+                        plane -> plane.group(StoredTopic.of(partition), name))
                 .thenApply(
                         report -> report.map(it -> new CursorPosition(it.segment(), it.offset())))
                 .thenCompose(place -> at(partition, "group", name, place));

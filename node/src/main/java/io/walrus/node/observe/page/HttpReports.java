@@ -1,6 +1,7 @@
 package io.walrus.node.observe.page;
 
 import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.event.EventLog;
@@ -16,8 +17,8 @@ import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.ReaderLags;
 import io.walrus.node.observe.status.ReplicaSentence;
 import io.walrus.node.observe.status.TopicCensus;
-import io.walrus.node.operation.group.GroupReport;
 import io.walrus.protocol.KafkaLag;
+import io.walrus.report.GroupReport;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ReportJson.Inline;
 import java.util.List;
@@ -65,7 +66,7 @@ public final class HttpReports {
             Overview overview,
             List<Record> topics,
             List<ReaderLags.Cursor> cursors,
-            List<GroupReport> groups,
+            List<JsonObject> groups,
             List<Map<String, Object>> kafkaGroups) {}
 
     private final NodeStatus status;
@@ -212,7 +213,22 @@ public final class HttpReports {
 
     /** The groups whose coordinator this node is. */
     public CompletionStage<String> groups() {
-        return status.groups().thenApply(HttpReports::text);
+        return status.groups().thenApply(groups -> new JsonArray(rows(groups)).encode());
+    }
+
+    private static List<JsonObject> rows(List<GroupReport> groups) {
+        return groups.stream().map(HttpReports::row).toList();
+    }
+
+    /**
+     * Unlike the reply to GROUP, a row has no ids or further places, and null for an unknown time.
+     */
+    private static JsonObject row(GroupReport group) {
+        JsonObject row = ReportJson.writeCamelCase(group);
+        List.of("topicId", "groupId", "lastAckMillis", "startSegment", "startOffset", "nextSegment")
+                .forEach(row::remove);
+        return row.put("lastTakeMillis", group.lastTakeMillis())
+                .put("lastAckMillis", group.lastAckMillis());
     }
 
     /** The Kafka consumer groups whose coordinator this node is, with their offsets and lag. */
@@ -251,7 +267,7 @@ public final class HttpReports {
                 overview(eventsAfter),
                 topicsOfClients().limit(LIVE_TOPICS_MAX).map(topics::recent).toList(),
                 readers.cursors(),
-                readers.groups(),
+                rows(readers.groups()),
                 maps(readers.kafkaGroups()));
     }
 

@@ -1,8 +1,5 @@
 package io.walrus.node.observe.page;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
@@ -10,12 +7,15 @@ import io.walrus.node.operation.transaction.Participant;
 import io.walrus.node.operation.transaction.TransactionReport;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.report.TransactionList;
+import io.walrus.report.TransactionList.Transaction;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -35,7 +35,12 @@ public final class TransactionPages {
     private static final int READERS_MAX = 1_000;
 
     /** A participant in the terms of its user. */
-    private record Part(String kind, @Nullable TopicMetadata partition, @Nullable String name) {}
+    private record Part(String kind, @Nullable TopicMetadata partition, String name) {
+        TransactionList.Change change() {
+            return new TransactionList.Change(
+                    kind, partition == null ? "" : ClientTopics.nameOf(partition), name);
+        }
+    }
 
     private final ClusterQuery query;
     private final HeldReaders readers;
@@ -49,7 +54,7 @@ public final class TransactionPages {
     }
 
     /** Lists one page, oldest first, with the readers in the first partitions of each row. */
-    public CompletionStage<Listing.Page<ObjectNode>> page(Listing listing) {
+    public CompletionStage<Listing.Page<Transaction>> page(Listing listing) {
         return all().thenCompose(
                         all ->
                                 listing.fetch(
@@ -60,19 +65,24 @@ public final class TransactionPages {
     }
 
     /** Lists the oldest transactions, and asks only the coordinators. */
-    public CompletionStage<ObjectNode> oldest() {
+    public CompletionStage<TransactionList> oldest() {
         return all().thenApply(
                         all ->
                                 listOf(
                                         all.size(),
                                         all.stream()
                                                 .limit(LISTED_MAX)
-                                                .map(one -> row(one, LISTED_PARTICIPANTS_MAX))
+                                                .map(
+                                                        one ->
+                                                                row(
+                                                                        one,
+                                                                        LISTED_PARTICIPANTS_MAX,
+                                                                        Optional.empty()))
                                                 .toList()));
     }
 
     /** Describes a transaction, or those of an id, with the readers that they hold back. */
-    public CompletionStage<ObjectNode> show(TransactionCommand.Show wanted) {
+    public CompletionStage<TransactionList> show(TransactionCommand.Show wanted) {
         return (wanted.isNumber()
                         ? withNumber(Long.parseLong(wanted.name()))
                         : withId(wanted.name()))
@@ -142,7 +152,7 @@ public final class TransactionPages {
                 || partsOf(one).anyMatch(part -> part.partition() != null);
     }
 
-    private CompletionStage<ObjectNode> withReaders(TransactionReport one, int participantsMax) {
+    private CompletionStage<Transaction> withReaders(TransactionReport one, int participantsMax) {
         List<TopicMetadata> written =
                 partsOf(one)
                         .limit(participantsMax)
@@ -150,46 +160,35 @@ public final class TransactionPages {
                         .flatMap(part -> Stream.ofNullable(part.partition()))
                         .toList();
         return query.fromEach(written, partition -> readers.behind(one.number(), partition))
-                .thenApply(
-                        held -> {
-                            ObjectNode row =
-                                    row(one, participantsMax).put("readerCount", held.size());
-                            held.stream().limit(READERS_MAX).forEach(row.putArray("readers")::add);
-                            return row;
-                        });
+                .thenApply(held -> row(one, participantsMax, Optional.of(held)));
     }
 
-    private ObjectNode row(TransactionReport one, int participantsMax) {
-        ObjectNode row = JsonNodeFactory.instance.objectNode();
-        row.put("id", one.producer().id())
-                .put("state", one.state().name().toLowerCase(Locale.ROOT));
-        if (one.number() != 0) {
-            row.put("number", one.number())
-                    .put("startMillis", one.startMillis())
-                    .put("ageMillis", one.ageMillis());
-            query.view()
-                    .topic(Transactions.topicOf(Transactions.coordinatorOf(one.number())))
-                    .ifPresent(store -> row.put("coordinator", store.lastSegment().leaderNode()));
-        }
-        row.put("producer", one.producer().producerId()).put("epoch", one.producer().epoch());
-        row.put("timeoutMillis", one.timeoutMillis())
-                .put("participantCount", one.participantCount());
-        ArrayNode parts = row.putArray("participants");
-        for (Part part : partsOf(one).limit(participantsMax).toList()) {
-            ObjectNode shown = parts.addObject().put("kind", part.kind());
-            if (part.partition() != null) {
-                shown.put("topic", ClientTopics.nameOf(part.partition()));
-            }
-            if (part.name() != null) {
-                shown.put("name", part.name());
-            }
-        }
-        return row;
+    private Transaction row(
+            TransactionReport one,
+            int participantsMax,
+            Optional<List<TransactionList.Reader>> held) {
+        boolean isUnfinished = one.number() != 0;
+        Optional<TopicMetadata> store =
+                query.view().topic(Transactions.topicOf(Transactions.coordinatorOf(one.number())));
+        return new Transaction(
+                one.producer().id(),
+                one.state().name().toLowerCase(Locale.ROOT),
+                one.number(),
+                isUnfinished ? OptionalLong.of(one.startMillis()) : OptionalLong.empty(),
+                isUnfinished ? OptionalLong.of(one.ageMillis()) : OptionalLong.empty(),
+                isUnfinished ? store.map(it -> it.lastSegment().leaderNode()) : Optional.empty(),
+                one.producer().producerId(),
+                one.producer().epoch(),
+                one.timeoutMillis(),
+                one.participantCount(),
+                partsOf(one).limit(participantsMax).map(Part::change).toList(),
+                held.map(List::size),
+                held.map(all -> all.stream().limit(READERS_MAX).toList()));
     }
 
     private Stream<Part> partsOf(TransactionReport one) {
         return one.participants().stream()
-                .map(participant -> partOf(participant).orElse(new Part("deleted", null, null)))
+                .map(participant -> partOf(participant).orElse(new Part("deleted", null, "")))
                 .filter(
                         part ->
                                 part.partition() == null
@@ -206,11 +205,11 @@ public final class TransactionPages {
             case USER ->
                     Optional.of(
                             cursor == null
-                                    ? new Part("records", topic, null)
+                                    ? new Part("records", topic, "")
                                     : new Part("cursor", topic, cursor.name()));
             case GROUP_STATE -> GroupTopic.of(topic.name()).flatMap(this::partOf);
             case KAFKA_OFFSETS, TRANSACTIONS, CURSORS ->
-                    Optional.of(new Part(topic.kind().label(), null, null));
+                    Optional.of(new Part(topic.kind().label(), null, ""));
         };
     }
 
@@ -222,9 +221,8 @@ public final class TransactionPages {
                 .map(partition -> new Part("group", partition, group.group()));
     }
 
-    private static ObjectNode listOf(int total, List<ObjectNode> rows) {
-        ObjectNode list = JsonNodeFactory.instance.objectNode().put("total", total);
-        list.putArray("transactions").addAll(rows);
-        return list;
+    private TransactionList listOf(int total, List<Transaction> rows) {
+        ClusterQuery.Problems found = query.problems();
+        return new TransactionList(total, rows, found.problems(), found.problemCount());
     }
 }

@@ -10,11 +10,14 @@ import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.operation.read.TopicReads;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Partition;
+import io.walrus.report.GroupReport;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 
 /** Puts together what a group knows and what its topic has. */
@@ -38,33 +41,40 @@ final class GroupReporter {
         CursorPosition next = PackedPlace.position(coordinator.store().with(GroupState::next));
         CursorPosition first = PackedPlace.position(counts.first());
         long missed = coordinator.store().with(state -> missed(state, topic));
+        StoredState store = coordinator.store();
+        BiFunction<Long, Long, GroupReport> report =
+                (fresh, age) -> {
+                    OptionalLong start = store.with(GroupState::start);
+                    return new GroupReport(
+                            topic.partitions() > 1
+                                    ? Partition.of(topic.name()).name()
+                                    : topic.name(),
+                            group.name(),
+                            fresh + counts.returned(),
+                            store.with(state -> state.pending().blocked()),
+                            counts.delayed(),
+                            counts.taken(),
+                            counts.overdue(),
+                            counts.redelivered(),
+                            counts.deadLetters(),
+                            missed,
+                            age,
+                            first.segment(),
+                            first.offset(),
+                            settings.maxDeliveries(),
+                            settings.deadLetters(),
+                            store.with(GroupState::isByKey),
+                            group.topic().id(),
+                            group.id(),
+                            coordinator.sinceTakeMillis(),
+                            coordinator.sinceAckMillis(),
+                            start.isPresent() ? PackedPlace.segment(start.getAsLong()) : null,
+                            start.isPresent() ? PackedPlace.offset(start.getAsLong()) : null,
+                            PackedPlace.segment(store.with(GroupState::next)),
+                            0);
+                };
         return entriesFrom(topic, TopicReads.skipSealedEnds(topic, next))
-                .thenCombine(
-                        age(topic, PackedPlace.position(counts.firstUndelayed())),
-                        (fresh, age) ->
-                                new GroupReport(
-                                        topic.partitions() > 1
-                                                ? Partition.of(topic.name()).name()
-                                                : topic.name(),
-                                        group.name(),
-                                        fresh + counts.returned(),
-                                        coordinator
-                                                .store()
-                                                .with(state -> state.pending().blocked()),
-                                        counts.delayed(),
-                                        counts.taken(),
-                                        counts.overdue(),
-                                        counts.redelivered(),
-                                        counts.deadLetters(),
-                                        missed,
-                                        age,
-                                        first.segment(),
-                                        first.offset(),
-                                        settings.maxDeliveries(),
-                                        settings.deadLetters(),
-                                        coordinator.store().with(GroupState::isByKey),
-                                        coordinator.sinceTakeMillis(),
-                                        coordinator.sinceAckMillis()));
+                .thenCombine(age(topic, PackedPlace.position(counts.firstUndelayed())), report);
     }
 
     private static long missed(GroupState state, TopicMetadata topic) {

@@ -1,5 +1,7 @@
 package io.walrus.node.operation.group;
 
+import io.walrus.report.GroupReport;
+
 /**
  * What the owner of a group has chosen.
  *

@@ -31,6 +31,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.Reply;
+import io.walrus.report.GroupReport;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -281,7 +282,7 @@ public final class Groups {
     }
 
     /** Likewise, returns the group's state. */
-    public CompletionStage<GroupStatus> status(TopicMetadata own, TopicMetadata topic) {
+    public CompletionStage<GroupReport> status(TopicMetadata own, TopicMetadata topic) {
         return onCoordinator(own, topic, this::status);
     }
 
@@ -329,11 +330,9 @@ public final class Groups {
                                         .formatted(group.group(), first.message())));
     }
 
-    private CompletionStage<GroupStatus> status(GroupCoordinator group) {
+    private CompletionStage<GroupReport> status(GroupCoordinator group) {
         StoredState store = group.store();
         return report(group)
-                .thenApply(
-                        report -> store.with(state -> GroupStatus.of(report, group.group(), state)))
                 .thenCompose(
                         status ->
                                 store.confirmed()

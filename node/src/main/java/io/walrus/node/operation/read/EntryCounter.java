@@ -8,6 +8,7 @@ import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.ReadableEntries;
+import io.walrus.report.EntryCount;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -38,13 +39,6 @@ public final class EntryCounter {
     private static final int RUNNING_MAX = 10_000;
     private static final int REMEMBERED_MAX = 16_384;
     private static final long WAIT_MILLIS = 1_000;
-
-    /**
-     * A number of entries.
-     *
-     * @param isExact false if the number is an upper bound
-     */
-    public record Count(long entries, boolean isExact) {}
 
     /** A count stays valid until a failover, compaction or a loss changes what can be read. */
     private record Key(long topicId, long from, long epoch, long generations, long givenUp) {
@@ -78,11 +72,12 @@ public final class EntryCounter {
      * Counts the entries from a topic offset to the end of a range. Completes within a second, and
      * never fails.
      */
-    public CompletionStage<Count> count(TopicMetadata topic, ReadableEntries range, long from) {
+    public CompletionStage<EntryCount> count(
+            TopicMetadata topic, ReadableEntries range, long from) {
         long bound = range.lagAt(from);
         boolean isExact = bound == 0 || !TopicReads.mayHaveHoles(topic);
         if (isExact || running.get() >= RUNNING_MAX) {
-            return CompletableFuture.completedStage(new Count(bound, isExact));
+            return CompletableFuture.completedStage(new EntryCount(bound, isExact));
         }
         running.incrementAndGet();
         var run = new Run(topic, range, Math.max(from, range.start()));
@@ -105,7 +100,7 @@ public final class EntryCounter {
 
     /** One count. Its steps follow each other, and the timer may finish it at any time. */
     private final class Run implements RecordSink {
-        private final CompletableFuture<Count> result = new CompletableFuture<>();
+        private final CompletableFuture<EntryCount> result = new CompletableFuture<>();
         private final TopicMetadata topic;
         private final ReadableEntries range;
         private final Key key;
@@ -144,7 +139,7 @@ public final class EntryCounter {
         void finish(boolean isExact) {
             Progress reached = progress;
             long entries = reached.entries() + range.lagAt(reached.next());
-            result.complete(new Count(Math.min(entries, range.lagAt(key.from())), isExact));
+            result.complete(new EntryCount(Math.min(entries, range.lagAt(key.from())), isExact));
         }
 
         private CompletionStage<Void> step() {

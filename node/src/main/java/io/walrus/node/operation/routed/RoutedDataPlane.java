@@ -9,7 +9,6 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.append.AppendListener;
 import io.walrus.node.operation.cursor.NamedCursors;
 import io.walrus.node.operation.cursor.SharedCursors;
-import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.operation.kafkagroup.StateRecord;
 import io.walrus.node.operation.read.EntryCounter;
@@ -26,11 +25,13 @@ import io.walrus.node.routing.ReplySize;
 import io.walrus.node.routing.Route;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.retention.TopicSizes;
-import io.walrus.node.storage.Usage;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.ReadableEntries;
+import io.walrus.report.EntryCount;
+import io.walrus.report.GroupReport;
+import io.walrus.report.Usage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -138,7 +139,7 @@ public final class RoutedDataPlane implements DataPlane {
     public CompletionStage<Long> lag(
             TopicMetadata partition, ReadableEntries entries, long topicOffset) {
         TopicMetadata latest = StoredTopic.of(partition).knownIn(metadata.view()).orElse(partition);
-        return counter.count(latest, entries, topicOffset).thenApply(EntryCounter.Count::entries);
+        return counter.count(latest, entries, topicOffset).thenApply(EntryCount::entries);
     }
 
     @Override
@@ -237,7 +238,7 @@ public final class RoutedDataPlane implements DataPlane {
     }
 
     @Override
-    public CompletionStage<GroupStatus> group(StoredTopic partition, String group) {
+    public CompletionStage<GroupReport> group(StoredTopic partition, String group) {
         return router.call(
                 partition,
                 PeerCalls.group(partition.name(), group),

@@ -8,7 +8,6 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.cursor.CursorBounds;
 import io.walrus.node.operation.group.GroupRestart;
-import io.walrus.node.operation.group.GroupStatus;
 import io.walrus.node.operation.group.Groups;
 import io.walrus.node.operation.group.InheritedGroups;
 import io.walrus.node.operation.topic.TopicChanges;
@@ -22,6 +21,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.report.GroupReport;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -55,7 +55,7 @@ public final class RoutedGroups {
         CompletionStage<T> run(TopicMetadata own);
     }
 
-    public void status(TopicMetadata topic, String group, Call<GroupStatus> call) {
+    public void status(TopicMetadata topic, String group, Call<GroupReport> call) {
         onCoordinator(topic, group, call, own -> groups.status(own, topic));
     }
 

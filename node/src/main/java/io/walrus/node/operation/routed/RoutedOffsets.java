@@ -16,6 +16,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.report.EntryCount;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
@@ -120,7 +121,7 @@ public final class RoutedOffsets {
                 count -> new OffsetRange(TopicOffsets.startOf(topic), base.getAsLong() + count));
     }
 
-    public void count(TopicMetadata topic, long from, long to, Call<EntryCounter.Count> call) {
+    public void count(TopicMetadata topic, long from, long to, Call<EntryCount> call) {
         if (TopicOffsets.firstSealing(topic).isPresent()) {
             call.refuse(TopicOffsets.unknown(metadata.view(), topic));
             return;

@@ -9,11 +9,13 @@ import io.walrus.metadata.TopicName;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.retention.RetentionPlan;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.report.Consequences;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -73,6 +75,10 @@ public record EndedGuarantee(Kind kind, String message) {
         long tombstoneMillis() {
             return TopicSettings.tombstoneMillis(topic.settings());
         }
+    }
+
+    public Consequences.Ended report() {
+        return new Consequences.Ended(kind.name().toLowerCase(Locale.ROOT), message);
     }
 
     /** Compares the settings of a topic that exists in both states of the metadata. Pure. */

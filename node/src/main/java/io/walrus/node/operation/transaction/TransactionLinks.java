@@ -3,7 +3,6 @@ package io.walrus.node.operation.transaction;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.transaction.participant.Participants;
-import io.walrus.node.operation.transaction.participant.PartitionStatus;
 import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
@@ -13,6 +12,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction.Marker;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.report.PartitionStatus;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -21,9 +21,7 @@ import java.util.function.Function;
 public final class TransactionLinks {
 
     /** The reply to TXSTATE. */
-    public static final ReplyCodec<PartitionStatus> STATUS =
-            new ReplyCodec<>(
-                    TransactionLinks::toReply, reply -> fromReply(reply, PartitionStatus.class));
+    public static final ReplyCodec<PartitionStatus> STATUS = ReplyCodec.of(PartitionStatus.class);
 
     private final Router router;
     private final Participants participants;

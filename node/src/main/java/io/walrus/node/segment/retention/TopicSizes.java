@@ -11,12 +11,13 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
-import io.walrus.node.storage.Usage;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.ReportJson;
+import io.walrus.report.Usage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -35,7 +37,25 @@ import java.util.function.Predicate;
  */
 public final class TopicSizes {
 
-    private static final String STORED = "storedBytes";
+    /**
+     * One segment in a reply to SIZES. An earlier release does not compress, and sends no stored
+     * size.
+     */
+    record Measured(
+            long entries,
+            long bytes,
+            OptionalLong storedBytes,
+            long oldestMillis,
+            long newestMillis)
+            implements ReportJson.CamelCase {
+        static Measured in(JsonObject json) {
+            return ReportJson.read(json, Measured.class);
+        }
+
+        Usage.Size usage() {
+            return new Usage.Size(bytes, storedBytes.orElse(bytes));
+        }
+    }
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -137,7 +157,6 @@ public final class TopicSizes {
         return store.packed().storedBytes(StoredSegment.of(topic, segment));
     }
 
-    /** An earlier release reports no stored size, because it does not compress. */
     private static Usage usage(
             TopicMetadata topic, Map<Integer, Usage.Size> here, List<JsonObject> answers) {
         var sizes = new HashMap<>(here);
@@ -145,12 +164,9 @@ public final class TopicSizes {
             answers.stream()
                     .map(answer -> answer.getJsonObject(Integer.toString(segment.number())))
                     .filter(Objects::nonNull)
-                    .max(Comparator.comparing(size -> size.getLong("entries")))
-                    .map(
-                            size ->
-                                    new Usage.Size(
-                                            size.getLong("bytes"),
-                                            size.getLong(STORED, size.getLong("bytes"))))
+                    .map(Measured::in)
+                    .max(Comparator.comparing(Measured::entries))
+                    .map(Measured::usage)
                     .ifPresent(size -> sizes.putIfAbsent(segment.number(), size));
         }
         return new Usage(sizes, sizes.size() == topic.segments().size());
@@ -186,14 +202,11 @@ public final class TopicSizes {
     private static Map<Integer, SegmentSize> parse(JsonObject told, TopicMetadata topic) {
         var sizes = new HashMap<Integer, SegmentSize>();
         for (String number : told.fieldNames()) {
-            JsonObject size = told.getJsonObject(number);
+            Measured size = Measured.in(told.getJsonObject(number));
             sizes.put(
                     Integer.parseInt(number),
                     new SegmentSize(
-                            size.getLong("entries"),
-                            size.getLong("bytes"),
-                            size.getLong("oldestMillis"),
-                            size.getLong("newestMillis")));
+                            size.entries, size.bytes, size.oldestMillis, size.newestMillis));
         }
         Map<Integer, Long> counts = topic.sealedCounts();
         sizes.entrySet()
@@ -216,15 +229,17 @@ public final class TopicSizes {
     private Reply write(TopicMetadata topic, Map<Integer, SegmentSize> sizes) {
         var json = new JsonObject();
         sizes.forEach(
-                (number, size) ->
-                        json.put(
-                                number.toString(),
-                                new JsonObject()
-                                        .put("entries", size.entries())
-                                        .put("bytes", size.bytes())
-                                        .put(STORED, storedBytes(topic, number))
-                                        .put("oldestMillis", size.oldestMillis())
-                                        .put("newestMillis", size.newestMillis())));
+                (number, size) -> {
+                    var stored = OptionalLong.of(storedBytes(topic, number));
+                    var measured =
+                            new Measured(
+                                    size.entries(),
+                                    size.bytes(),
+                                    stored,
+                                    size.oldestMillis(),
+                                    size.newestMillis());
+                    json.put(number.toString(), ReportJson.write(measured));
+                });
         return new Reply.Json(json.encode());
     }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.node.observe.event.EventLog;
 import io.walrus.node.observe.health.FakeNodeStatus;
 import io.walrus.node.observe.status.ReaderLags;
-import io.walrus.node.operation.group.GroupReport;
 import io.walrus.protocol.KafkaLag;
+import io.walrus.report.GroupReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,8 @@ class MetricNamesTest {
                                 List.of(
                                         new GroupReport(
                                                 "t", "g", 1, 0, 0, 2, 3, 4, 5, 0, 6, 1, 0, 9,
-                                                "dead", false, null, null)),
+                                                "dead", false, 1, 2, null, null, null, null, null,
+                                                0)),
                                 List.of(
                                         new KafkaLag(
                                                 "g",

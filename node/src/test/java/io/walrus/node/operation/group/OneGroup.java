@@ -44,6 +44,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionalProducer;
+import io.walrus.report.GroupReport;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

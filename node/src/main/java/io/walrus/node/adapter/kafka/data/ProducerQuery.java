@@ -2,7 +2,7 @@ package io.walrus.node.adapter.kafka.data;
 
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
-import io.walrus.node.operation.transaction.participant.PartitionStatus;
+import io.walrus.report.PartitionStatus;
 import java.util.HashSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -187,7 +187,7 @@ final class TimestampSearch {
                     .thenCompose(
                             index -> {
                                 long bound =
-                                        index.map(IndexedTimestamp::latestMillis)
+                                        index.map(IndexedTimestamp::latest)
                                                 .orElseGet(() -> rememberedLatest(stored(segment)));
                                 if (bound < millisMin) {
                                     return CompletableFuture.completedStage(Optional.empty());
@@ -228,7 +228,7 @@ final class TimestampSearch {
                     .thenApply(
                             index -> {
                                 if (offset == 0 && index.isPresent()) {
-                                    remember(stored(segment), index.get().latestMillis());
+                                    remember(stored(segment), index.get().latest());
                                 }
                                 return index;
                             });
