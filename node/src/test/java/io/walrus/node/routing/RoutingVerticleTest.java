@@ -75,11 +75,11 @@ class RoutingVerticleTest {
 
         String id = join(vertx.deployVerticle(routing));
         Future<Reply> poll = ask(routing, new Command.Wait("events", 1, 0, 30_000));
-        assertThat(metadata.closedSubscriptions()).isZero();
+        assertThat(metadata.subscriptions()).isOne();
         assertThat(poll.isComplete()).isFalse();
 
         join(vertx.undeploy(id));
-        assertThat(metadata.closedSubscriptions()).isOne();
+        assertThat(metadata.subscriptions()).isZero();
         assertThat(poll.isComplete()).isTrue();
     }
 
@@ -88,7 +88,7 @@ class RoutingVerticleTest {
         RoutingVerticle routing = verticle(this::newPlane);
         join(vertx.deployVerticle(routing));
         join(routing.stopMaintenance());
-        assertThat(metadata.closedSubscriptions()).isOne();
+        assertThat(metadata.subscriptions()).isZero();
 
         var answeredOn = new AtomicReference<Thread>();
         routing.plane()
@@ -120,7 +120,7 @@ class RoutingVerticleTest {
         join(deployed);
         join(stopped);
 
-        assertThat(metadata.closedSubscriptions()).isOne();
+        assertThat(metadata.subscriptions()).isZero();
     }
 
     @Test

@@ -32,7 +32,7 @@ public final class FakeMetadata implements MetadataService {
     }
 
     private final List<MetadataCommand> proposed = new ArrayList<>();
-    private final AtomicInteger closedSubscriptions = new AtomicInteger();
+    private final AtomicInteger subscriptions = new AtomicInteger();
     private ClusterMetadata state = ClusterMetadata.EMPTY;
     private volatile ClusterMetadata view = state;
     private Way way = Way.GOOD;
@@ -117,10 +117,11 @@ public final class FakeMetadata implements MetadataService {
 
     @Override
     public Subscription onChange(Consumer<ViewChange> listener) {
-        return closedSubscriptions::incrementAndGet;
+        subscriptions.incrementAndGet();
+        return subscriptions::decrementAndGet;
     }
 
-    public int closedSubscriptions() {
-        return closedSubscriptions.get();
+    public int subscriptions() {
+        return subscriptions.get();
     }
 }

@@ -1,6 +1,6 @@
 package io.walrus.node.adapter.verb;
 
-import io.walrus.metadata.MetadataService;
+import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.backup.BackupPauses;
 import io.walrus.node.operation.backup.BackupReads;
@@ -11,20 +11,20 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Routes the requests of a backup to a node that can answer them. */
 public final class BackupHandlers implements VerbTable.Feature {
 
-    private final MetadataService metadata;
     private final BackupReads backups;
     private final BackupPauses pauses;
     private final Restores restores;
 
-    public BackupHandlers(
-            MetadataService metadata, BackupReads backups, BackupPauses pauses, Restores restores) {
-        this.metadata = metadata;
+    public BackupHandlers(BackupReads backups, BackupPauses pauses, Restores restores) {
+
         this.backups = backups;
         this.pauses = pauses;
         this.restores = restores;
@@ -33,15 +33,15 @@ public final class BackupHandlers implements VerbTable.Feature {
     @Override
     public void register(VerbTable verbs) {
         verbs.unrouted(
-                BackupCommand.Catalog.class, (it, isPeer) -> BackupReads.catalog(metadata, it));
+                BackupCommand.Catalog.class, (it, isPeer) -> json(backups.catalog(it.afterId())));
         verbs.onLeader(
                 BackupCommand.Snapshot.class,
                 ReplyCodecs.VERBATIM,
-                (topic, it) -> backups.snapshot(StoredTopic.of(topic), false));
+                (topic, it) -> json(backups.snapshot(StoredTopic.of(topic), false)));
         verbs.onLeader(
                 BackupCommand.SnapshotExtended.class,
                 ReplyCodecs.VERBATIM,
-                (topic, it) -> backups.snapshot(StoredTopic.of(topic), true));
+                (topic, it) -> json(backups.snapshot(StoredTopic.of(topic), true)));
         verbs.routed(BackupCommand.Pause.class, this::pause);
         verbs.routed(BackupCommand.OwnedPause.class, this::pauseOwned);
         verbs.reads(
@@ -57,9 +57,13 @@ public final class BackupHandlers implements VerbTable.Feature {
                         new BackupCommand.DumpCompacted(
                                 limited(it.dump(), bytes), it.generation()));
         verbs.readsOne(BackupCommand.Digest.class, this::digest);
-        verbs.unrouted(BackupCommand.Restore.class, restores::step);
-        verbs.unrouted(BackupCommand.Load.class, restores::load);
-        verbs.unrouted(BackupCommand.LoadCompacted.class, restores::load);
+        verbs.unrouted(
+                BackupCommand.Restore.class,
+                (it, isPeer) -> restores.step(it.step(), isPeer).thenApply(done -> Reply.ok()));
+        verbs.unrouted(BackupCommand.Load.class, (it, isPeer) -> load(it, 0, isPeer));
+        verbs.unrouted(
+                BackupCommand.LoadCompacted.class,
+                (it, isPeer) -> load(it.load(), it.generation(), isPeer));
     }
 
     void pause(TopicMetadata topic, BackupCommand.Pause pause, Call<Reply> call) {
@@ -70,16 +74,21 @@ public final class BackupHandlers implements VerbTable.Feature {
     }
 
     void pauseOwned(TopicMetadata topic, BackupCommand.OwnedPause pause, Call<Reply> call) {
-        call.completeWith(pauses.pause(StoredTopic.of(topic), pause, call.isForwarded()));
+        var paused =
+                pauses.pause(
+                        StoredTopic.of(topic),
+                        pause.owner(),
+                        pause.pause().millis(),
+                        call.isForwarded());
+        call.completeWith(json(paused.thenApply(BackupHandlers::markOf)));
+    }
+
+    private static JsonObject markOf(Optional<List<Long>> mark) {
+        return mark.isPresent() ? JsonObject.of("mark", mark.get()) : new JsonObject();
     }
 
     void dump(TopicMetadata topic, BackupCommand.Dump dump, Call<Reply> call) {
-        inGeneration(
-                call,
-                topic,
-                dump.segment(),
-                0,
-                segment -> backups.dump(segment, dump, dump, call.isForwarded()));
+        inGeneration(call, topic, dump.segment(), 0, segment -> read(segment, dump, call));
     }
 
     void dumpCompacted(TopicMetadata topic, BackupCommand.DumpCompacted sent, Call<Reply> call) {
@@ -88,7 +97,7 @@ public final class BackupHandlers implements VerbTable.Feature {
                 topic,
                 sent.dump().segment(),
                 sent.generation(),
-                segment -> backups.dump(segment, sent.dump(), sent, call.isForwarded()));
+                segment -> read(segment, sent.dump(), call));
     }
 
     void digest(TopicMetadata topic, BackupCommand.Digest range, Call<Reply> call) {
@@ -97,7 +106,7 @@ public final class BackupHandlers implements VerbTable.Feature {
                 topic,
                 range.segment(),
                 range.generation(),
-                segment -> backups.digest(segment, range, call.isForwarded()));
+                segment -> json(hash(segment, range, call)));
     }
 
     /** A segment that compaction has merged is neither removed nor unknown, but it is gone too. */
@@ -117,5 +126,37 @@ public final class BackupHandlers implements VerbTable.Feature {
 
     private static BackupCommand.Dump limited(BackupCommand.Dump dump, int bytes) {
         return new BackupCommand.Dump(dump.topic(), dump.segment(), dump.offset(), bytes);
+    }
+
+    private CompletionStage<Reply> read(
+            StoredSegment segment, BackupCommand.Dump dump, Call<?> call) {
+        Function<BackupReads.Dumped, Reply> encoder =
+                some -> new Reply.Batch(segment.number(), some.nextOffset(), some.entries());
+        return backups.dump(segment, dump.offset(), dump.maxBytes(), call.isForwarded())
+                .thenApply(dumped -> dumped.map(encoder).orElse(Reply.empty()));
+    }
+
+    private CompletionStage<JsonObject> hash(
+            StoredSegment segment, BackupCommand.Digest range, Call<?> call) {
+        return backups.digest(segment, range.offset(), range.count(), call.isForwarded())
+                .thenApply(digest -> JsonObject.of("sha256", digest));
+    }
+
+    private CompletionStage<Reply> load(BackupCommand.Load load, long generation, boolean isPeer) {
+        var piece =
+                new Restores.Piece(
+                        load.partition(),
+                        load.topicId(),
+                        load.replicas(),
+                        load.segment(),
+                        generation,
+                        load.total(),
+                        load.offset(),
+                        load.entries());
+        return json(restores.load(piece, isPeer).thenApply(Restores.Loaded::toJson));
+    }
+
+    private static CompletionStage<Reply> json(CompletionStage<JsonObject> value) {
+        return value.thenApply(json -> new Reply.Json(json.encode()));
     }
 }

@@ -129,7 +129,9 @@ public final class GroupHandlers implements VerbTable.Feature {
 
     private RoutedGroups.Step<Reply> stepOf(
             TopicMetadata topic, GroupCommand command, Call<Reply> call) {
-        return own -> groups.answer(own, topic, command, () -> !call.request().isAbandoned());
+        return own ->
+                GroupRequests.answer(
+                        groups, own, topic, command, () -> !call.request().isAbandoned());
     }
 
     private boolean watchCoordinator(String state) {

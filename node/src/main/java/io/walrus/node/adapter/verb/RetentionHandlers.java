@@ -8,6 +8,7 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.operation.routed.RoutedRemovals;
 import io.walrus.node.operation.topic.TopicChanges;
 import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.Call;
 import io.walrus.node.segment.retention.RetentionMonitor;
 import io.walrus.node.segment.retention.RetentionPlan;
 import io.walrus.node.segment.retention.TopicSizes;
@@ -56,7 +57,7 @@ public final class RetentionHandlers implements VerbTable.Feature {
                 ReplyCodecs.DONE,
                 (topic, it, call) -> removals.trim(topic, it.topicOffset(), call));
         verbs.onLeader(Command.Excess.class, ReplyCodecs.EXCESS, this::excess);
-        verbs.routed(Command.Sizes.class, (topic, it, call) -> sizes.answer(topic, call::complete));
+        verbs.routed(Command.Sizes.class, (topic, it, call) -> sizes(topic, call));
         verbs.onAnyNode(UsageCommand.class, ReplyCodecs.USAGE, (topic, it) -> sizes.usage(topic));
     }
 
@@ -85,5 +86,9 @@ public final class RetentionHandlers implements VerbTable.Feature {
                 plan.keptBytes(),
                 plan.before(),
                 hasOwnRule);
+    }
+
+    private void sizes(TopicMetadata topic, Call<Reply> call) {
+        ReplicaHandlers.answer(call, sizes.answer(topic), json -> new Reply.Json(json.encode()));
     }
 }

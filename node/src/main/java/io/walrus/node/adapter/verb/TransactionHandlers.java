@@ -144,7 +144,7 @@ public final class TransactionHandlers implements VerbTable.Feature {
     private CompletionStage<Set<Long>> committing(PartitionStatus status) {
         List<CompletionStage<List<TransactionReport>>> lists =
                 status.open().stream()
-                        .map(open -> Transactions.coordinatorOf(open.transaction()))
+                        .map(open -> CoordinatorTopic.indexOf(open.transaction()))
                         .distinct()
                         .map(coordinator -> transactions.list(coordinator, false))
                         .toList();
@@ -187,7 +187,9 @@ public final class TransactionHandlers implements VerbTable.Feature {
     }
 
     CompletionStage<Reply> unfinished(TopicMetadata topic, TransactionCommand.Unfinished wanted) {
-        return partitions.unfinishedIn(topic, wanted.segment());
+        return partitions
+                .unfinishedIn(topic, wanted.segment())
+                .thenApply(TransactionLinks::toReply);
     }
 
     private static Reply replyOf(TransactionalProducer producer, boolean isPending) {

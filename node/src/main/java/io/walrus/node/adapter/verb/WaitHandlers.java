@@ -8,9 +8,9 @@ import io.walrus.node.operation.routed.LongPolls.Awaited;
 import io.walrus.node.operation.routed.LongPolls.Found;
 import io.walrus.node.operation.wait.Watches;
 import io.walrus.node.plane.ReplyCodecs;
-import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.PeerCalls;
 import io.walrus.node.routing.RoutedRequest;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
@@ -45,7 +45,10 @@ public final class WaitHandlers implements VerbTable.Feature {
         verbs.routed(RecordCommand.WaitAny.class, (topic, it, call) -> call.complete(refusal(it)));
         verbs.unrouted(
                 WatchCommand.class,
-                (it, isPeer) -> CompletableFuture.completedStage(watches.receive(it)));
+                (it, isPeer) -> {
+                    watches.receive(it.node(), it.items());
+                    return CompletableFuture.completedStage(Reply.ok());
+                });
     }
 
     /**
@@ -88,14 +91,15 @@ public final class WaitHandlers implements VerbTable.Feature {
     }
 
     /** Runs a watch, and returns what cancels it. */
-    public Runnable serveWatch(Command.Wait wait, Consumer<Reply> ended) {
+    public Runnable serveWatch(WatchCommand.Item place, int millis, Consumer<Boolean> ended) {
+        var wait = new Command.Wait(place.partition(), place.segment(), place.offset(), millis);
         Optional<TopicMetadata> topic = metadata.view().topic(wait.topic());
         if (topic.isEmpty()) {
-            ended.accept(Reply.Err.unknownTopic(wait.topic()));
+            ended.accept(true);
             return () -> {};
         }
         var arrived = new CompletableFuture<Boolean>();
-        Answer.of(ended).completeWith(PeerCalls.ARRIVED, arrived);
+        Stages.onComplete(arrived, found -> ended.accept(false), failure -> ended.accept(true));
         return polls.watch(placeOf(topic.get(), wait), wait.timeoutMillis(), arrived);
     }
 

@@ -351,8 +351,10 @@ public final class DataPlaneWiring {
                         peers,
                         scheduler,
                         waiters,
-                        (wait, ended) -> waits().serveWatch(wait, ended));
+                        (place, millis, ended) -> waits().serveWatch(place, millis, ended));
 
+        var restores =
+                new Restores(self, metadata, store, peers, changes::liveNodes, changes.topicsMax());
         var longPolls =
                 new LongPolls(
                         new EntryProbe(self, metadata, store, peers, cursors, watches, topicReads),
@@ -415,7 +417,6 @@ public final class DataPlaneWiring {
                 new ReplicaHandlers(replication.requests(), waiters, watches),
                 new SetAsideHandlers(metadata, store.setAside()),
                 new BackupHandlers(
-                        metadata,
                         new BackupReads(
                                 metadata,
                                 reads,
@@ -425,13 +426,7 @@ public final class DataPlaneWiring {
                                 partitionTransactions),
                         new BackupPauses(
                                 self, metadata, peers, cleaner::pause, transactions::pauseCommits),
-                        new Restores(
-                                self,
-                                metadata,
-                                store,
-                                peers,
-                                changes::liveNodes,
-                                changes.topicsMax())));
+                        restores));
         this.verbs = new NativeVerbs(router, metadata, handlers, waits);
 
         var replicaMonitor =
@@ -468,7 +463,13 @@ public final class DataPlaneWiring {
                                 rebalancer,
                                 packer),
                         new Maintenance.Requests(
-                                appends, waiters, cursors, groups, coordinators, participants));
+                                appends,
+                                waiters,
+                                cursors,
+                                groups,
+                                coordinators,
+                                participants,
+                                restores));
 
         store.whenDamaged(replicaMonitor::onDamage);
         store.reads().agreedCount(this::countOf);

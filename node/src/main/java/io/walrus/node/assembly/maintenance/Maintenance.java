@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.operation.append.AppendRouter;
+import io.walrus.node.operation.backup.Restores;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
 import io.walrus.node.operation.cursor.SharedCursors;
 import io.walrus.node.operation.group.Groups;
@@ -71,7 +72,8 @@ public final class Maintenance {
             SharedCursors cursors,
             Groups groups,
             CoordinatorRuntime coordinators,
-            Participants participants) {}
+            Participants participants,
+            Restores restores) {}
 
     private static final long SLOW_TICK_MILLIS = 500;
 
@@ -173,6 +175,7 @@ public final class Maintenance {
             reportedView = change.view();
             report(change);
             requests.waiters().onChange(change);
+            requests.restores().onChange();
         } finally {
             changing.unlock();
         }

@@ -1,6 +1,10 @@
 package io.walrus.node.operation.append;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.TransactionCheckpoint.Open;
+import io.walrus.node.operation.read.PeerQuestion;
+import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.routing.peer.ForwardedAppend;
 import io.walrus.node.routing.peer.Lane;
 import io.walrus.node.routing.peer.PeerLinks;
@@ -12,6 +16,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
@@ -89,5 +94,15 @@ final class AppendLinks {
         throw ProducerHandovers.unanswered(
                 segment,
                 reply instanceof Reply.Err err ? err.message() : "unexpected reply " + reply);
+    }
+
+    static PeerQuestion<List<Open>> unfinishedIn(StoredSegment segment) {
+        var request = new TransactionCommand.Unfinished(segment.topic().name(), segment.number());
+        return new PeerQuestion<>(request, AppendLinks::openIn, open -> true);
+    }
+
+    private static List<Open> openIn(Reply reply) {
+        return List.of(
+                TransactionJson.decode(Buffer.buffer(((Reply.Json) reply).text()), Open[].class));
     }
 }

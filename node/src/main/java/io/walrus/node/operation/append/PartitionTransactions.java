@@ -26,7 +26,6 @@ import io.walrus.node.storage.producer.SegmentTransactions;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;
 import io.walrus.report.PartitionStatus;
 import java.util.ArrayList;
@@ -215,7 +214,7 @@ public final class PartitionTransactions implements Participants.Kind {
     }
 
     /** Answers another node's TXOPEN, which may know of the seal before this one. */
-    public CompletionStage<Reply> unfinishedIn(TopicMetadata topic, int number) {
+    public CompletionStage<List<Open>> unfinishedIn(TopicMetadata topic, int number) {
         return number < topic.lastSegment().number()
                 ? handovers.unfinishedIn(topic, number, true)
                 : metadata.catchUp()

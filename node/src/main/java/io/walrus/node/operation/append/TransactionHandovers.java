@@ -5,9 +5,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TransactionChange;
 import io.walrus.metadata.TransactionCheckpoint.Open;
-import io.walrus.node.operation.read.PeerQuestion;
 import io.walrus.node.operation.read.SegmentReader;
-import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -15,8 +13,6 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
-import io.walrus.protocol.TransactionCommand;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -88,15 +84,11 @@ final class TransactionHandovers {
         if (topic.segment(source).filter(known -> !known.isGivenUp()).isEmpty()) {
             return CompletableFuture.completedStage(Optional.empty());
         }
-        return unfinishedIn(topic, source, false)
-                .thenApply(
-                        reply ->
-                                Optional.of(
-                                        List.of(TransactionJson.fromReply(reply, Open[].class))));
+        return unfinishedIn(topic, source, false).thenApply(Optional::of);
     }
 
     /** Has a replica answer TXOPEN. */
-    CompletionStage<Reply> unfinishedIn(TopicMetadata topic, int number, boolean isForwarded) {
+    CompletionStage<List<Open>> unfinishedIn(TopicMetadata topic, int number, boolean isForwarded) {
         StoredSegment segment = StoredSegment.of(topic, number);
         OptionalLong count =
                 topic.segment(number).map(SegmentMetadata::count).orElse(OptionalLong.empty());
@@ -106,16 +98,14 @@ final class TransactionHandovers {
         }
         return reads.ask(
                 segment,
-                PeerQuestion.verbatim(new TransactionCommand.Unfinished(topic.name(), number)),
+                AppendLinks.unfinishedIn(segment),
                 isForwarded,
-                TransactionJson.toReply(List.of()),
+                List.of(),
                 () ->
                         store.replicas()
                                 .producers()
                                 .transactionsOf(segment, count.getAsLong())
-                                .thenApply(
-                                        found ->
-                                                TransactionJson.toReply(found.unfinished(number))));
+                                .thenApply(found -> found.unfinished(number)));
     }
 
     private static RefusedException notYet(TopicMetadata topic, Throwable failure) {

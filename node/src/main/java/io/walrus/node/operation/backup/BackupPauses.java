@@ -1,6 +1,5 @@
 package io.walrus.node.operation.backup;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
@@ -10,10 +9,10 @@ import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.BackupCommand;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -38,7 +37,7 @@ public final class BackupPauses {
 
     private final LeaseHolder self;
     private final MetadataService metadata;
-    private final PeerLinks peers;
+    private final BackupLinks links;
     private final Compaction cleaner;
     private final Commits commits;
 
@@ -50,28 +49,27 @@ public final class BackupPauses {
             Commits commits) {
         this.self = self;
         this.metadata = metadata;
-        this.peers = peers;
+        this.links = new BackupLinks(metadata, peers);
         this.cleaner = cleaner;
         this.commits = commits;
     }
 
-    public CompletionStage<Reply> pause(
-            StoredTopic topic, BackupCommand.OwnedPause owned, boolean isForwarded) {
+    /** Returns the mark of the commits, if it is those that are paused. */
+    public CompletionStage<Optional<List<Long>>> pause(
+            StoredTopic topic, long sender, int millis, boolean isForwarded) {
         boolean allKnowOwners = metadata.view().featureLevel() >= FeatureLevel.SAFEGUARDS;
-        long owner = allKnowOwners ? owned.owner() : BackupCommand.OwnedPause.ANONYMOUS;
-        BackupCommand.Pause pause = owned.pause();
+        OptionalLong named = allKnowOwners ? OptionalLong.of(sender) : OptionalLong.empty();
+        long owner = named.orElse(BackupCommand.OwnedPause.ANONYMOUS);
         if (TopicKind.of(topic.name()) == TopicKind.TRANSACTIONS) {
-            return commits.pause(owner, pause.millis())
-                    .<Reply>thenApply(mark -> new Reply.Json(JsonObject.of("mark", mark).encode()));
+            return commits.pause(owner, millis).thenApply(Optional::of);
         }
-        cleaner.pause(topic, owner, pause.millis());
-        var forwarded = new PinnedCommand(topic.id(), 0, allKnowOwners ? owned : pause);
-        var answers = new ArrayList<CompletionStage<Reply>>();
+        cleaner.pause(topic, owner, millis);
+        var answers = new ArrayList<CompletionStage<?>>();
         for (NodeMetadata node : metadata.view().nodes().values()) {
             if (!isForwarded && node.id() != self.nodeId()) {
-                answers.add(peers.askBriefly(node, forwarded));
+                answers.add(links.pause(node, topic, named, millis));
             }
         }
-        return Stages.all(answers).handle((all, failure) -> new Reply.Json("{}"));
+        return Stages.all(answers).handle((all, failure) -> Optional.empty());
     }
 }

@@ -24,13 +24,12 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.SegmentReads;
 import io.walrus.node.task.SharedRounds;
-import io.walrus.protocol.BackupCommand;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.EntriesDigest;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +38,9 @@ import java.util.function.Function;
 
 /** Reads a cluster for a backup, and changes nothing. Any thread may call; nothing blocks. */
 public final class BackupReads {
+
+    /** Entries as a backup stores them, and the offset after them. */
+    public record Dumped(List<Buffer> entries, long nextOffset) {}
 
     private static final int PAGE_PARTITIONS_MAX = 2_000;
     private static final int DIGEST_READ_BYTES = 256 << 10;
@@ -72,17 +74,18 @@ public final class BackupReads {
      * Answers CATALOG with a page of the partitions. Named cursors are backed up with their own
      * topics.
      */
-    public static CompletionStage<Reply> catalog(
-            MetadataService metadata, BackupCommand.Catalog request) {
+    public CompletionStage<JsonObject> catalog(long afterId) {
         return metadata.catchUp()
                 .thenApply(
-                        isUpToDate ->
-                                isUpToDate
-                                        ? catalog(metadata.view(), request.afterId())
-                                        : Refusals.unreachable());
+                        isUpToDate -> {
+                            if (!isUpToDate) {
+                                throw new RefusedException(Refusals.unreachable());
+                            }
+                            return catalog(metadata.view(), afterId);
+                        });
     }
 
-    private static Reply catalog(ClusterMetadata view, long afterId) {
+    private static JsonObject catalog(ClusterMetadata view, long afterId) {
         var page = new JsonArray();
         view.topics().values().stream()
                 .filter(topic -> topic.id() > afterId && topic.kind() != TopicKind.CURSORS)
@@ -108,7 +111,7 @@ public final class BackupReads {
         var json = new JsonObject().put("cluster", cluster).put("partitions", page);
         json.putNull("restoring_topics");
         view.restore().ifPresent(pending -> describe(pending, json));
-        return new Reply.Json(json.encode());
+        return json;
     }
 
     /** Only a restore of the whole cluster is {@code restoring}, which stops a backup. */
@@ -130,7 +133,7 @@ public final class BackupReads {
      * Answers SNAPSHOT and SNAPX on the partition's leader. It catches up first, because named
      * cursors may have been committed on other nodes.
      */
-    public CompletionStage<Reply> snapshot(StoredTopic topic, boolean isExtended) {
+    public CompletionStage<JsonObject> snapshot(StoredTopic topic, boolean isExtended) {
         return catchUps.next()
                 .thenCompose(
                         isUpToDate ->
@@ -153,7 +156,7 @@ public final class BackupReads {
     }
 
     /** Reads the cursors before the end, so that none of them is beyond it. */
-    private CompletionStage<Reply> describe(
+    private CompletionStage<JsonObject> describe(
             StoredTopic stored, Map<String, CursorPosition> positions, boolean isExtended) {
         ClusterMetadata view = metadata.view();
         TopicMetadata topic = require(stored, view);
@@ -181,11 +184,8 @@ public final class BackupReads {
                                 cut(topic, isExtended)
                                         .thenApply(
                                                 cut ->
-                                                        new Reply.Json(
-                                                                PartitionSnapshot.write(
-                                                                                view, cut, cursor,
-                                                                                positions)
-                                                                        .encode())));
+                                                        PartitionSnapshot.write(
+                                                                view, cut, cursor, positions)));
     }
 
     /**
@@ -216,55 +216,44 @@ public final class BackupReads {
         return view.topic(TopicKind.TRANSACTIONS_TOPIC).isPresent();
     }
 
-    /**
-     * Answers DUMP and DUMPX from any replica.
-     *
-     * @param request the command as it was sent, which another replica may have to answer
-     */
-    public CompletionStage<Reply> dump(
-            StoredSegment segment,
-            BackupCommand.Dump dump,
-            Command.OnTopic request,
-            boolean isForwarded) {
-        return ask(
-                segment, request, isForwarded, Reply.empty(), end -> dumpHere(segment, dump, end));
-    }
-
-    private CompletionStage<Reply> dumpHere(
-            StoredSegment segment, BackupCommand.Dump dump, long end) {
-        if (dump.offset() >= end) {
-            return CompletableFuture.completedStage(Reply.empty());
-        }
-        var entries = new ArrayList<Buffer>();
-        var range =
-                new DumpedRange(local, segment, dump.offset(), end, dump.maxBytes(), entries::add);
-        return range.readSome()
-                .thenApply(read -> new Reply.Batch(segment.number(), range.next(), entries));
-    }
-
-    /** Answers DIGEST from any replica. */
-    public CompletionStage<Reply> digest(
-            StoredSegment segment, BackupCommand.Digest request, boolean isForwarded) {
+    /** Reads entries from any replica. The result is empty at the end of the segment. */
+    public CompletionStage<Optional<Dumped>> dump(
+            StoredSegment segment, long offset, int bytesMax, boolean isForwarded) {
         return ask(
                 segment,
-                request,
+                BackupLinks.dump(segment, offset, bytesMax),
                 isForwarded,
-                digestReply(new EntriesDigest()),
-                end -> digestHere(segment, request, end));
+                Optional.empty(),
+                end -> dumpHere(segment, offset, bytesMax, end));
     }
 
-    private CompletionStage<Reply> digestHere(
-            StoredSegment segment, BackupCommand.Digest request, long segmentEnd) {
+    private CompletionStage<Optional<Dumped>> dumpHere(
+            StoredSegment segment, long offset, int bytesMax, long end) {
+        if (offset >= end) {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+        var entries = new ArrayList<Buffer>();
+        var range = new DumpedRange(local, segment, offset, end, bytesMax, entries::add);
+        return range.readSome().thenApply(read -> Optional.of(new Dumped(entries, range.next())));
+    }
+
+    /** Returns the SHA-256 digest of a range, from any replica. */
+    public CompletionStage<String> digest(
+            StoredSegment segment, long offset, long count, boolean isForwarded) {
+        return ask(
+                segment,
+                BackupLinks.digest(segment, offset, count),
+                isForwarded,
+                new EntriesDigest().finish(),
+                end -> digestHere(segment, offset, Math.min(end, offset + count)));
+    }
+
+    private CompletionStage<String> digestHere(StoredSegment segment, long offset, long end) {
         var digest = new EntriesDigest();
-        long end = Math.min(segmentEnd, request.offset() + request.count());
-        long from = Math.min(request.offset(), end);
+        long from = Math.min(offset, end);
         return new DumpedRange(local, segment, from, end, DIGEST_READ_BYTES, digest::add)
                 .readAll(DIGEST_ENTRIES_MAX)
-                .thenApply(read -> digestReply(digest));
-    }
-
-    private static Reply digestReply(EntriesDigest digest) {
-        return new Reply.Json(JsonObject.of("sha256", digest.finish()).encode());
+                .thenApply(read -> digest.finish());
     }
 
     /**
@@ -273,12 +262,12 @@ public final class BackupReads {
      *
      * @param here answers from this node's copy, given the end of the segment
      */
-    private CompletionStage<Reply> ask(
+    private <T> CompletionStage<T> ask(
             StoredSegment segment,
-            Command.OnTopic request,
+            PeerQuestion<T> question,
             boolean isForwarded,
-            Reply ifEmpty,
-            Function<Long, CompletionStage<Reply>> here) {
+            T ifEmpty,
+            Function<Long, CompletionStage<T>> here) {
         CompletionStage<Boolean> current =
                 find(segment).isPresent()
                         ? CompletableFuture.completedStage(true)
@@ -289,12 +278,7 @@ public final class BackupReads {
                         throw Refusals.noQuorum();
                     }
                     long end = require(segment).count().orElse(Long.MAX_VALUE);
-                    return reads.ask(
-                                    segment,
-                                    PeerQuestion.verbatim(request),
-                                    isForwarded,
-                                    ifEmpty,
-                                    () -> here.apply(end))
+                    return reads.ask(segment, question, isForwarded, ifEmpty, () -> here.apply(end))
                             .thenApply(
                                     reply -> {
                                         // A copy that was deleted meanwhile may look like a hole.

@@ -21,7 +21,6 @@ import io.walrus.metadata.TrimPoint;
 import io.walrus.node.operation.append.PartitionTransactions.Cut;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.producer.ProducerHistoryFormat;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Retention;
 import io.walrus.protocol.TopicName;
@@ -189,7 +188,7 @@ final class PartitionSnapshot {
                 place(json.getJsonObject("cursor"), segments),
                 named,
                 ReadRule.of(settings.getString("reads")),
-                new Command.Replicas(name, settings.getInteger("replicas")).replicas(),
+                BackupLinks.checkedReplicas(name, settings.getInteger("replicas")),
                 Optional.ofNullable(settings.getString("retention")).map(PartitionSnapshot::rule),
                 json.getJsonArray("removed_counts").stream()
                         .map(count -> ((Number) count).longValue())

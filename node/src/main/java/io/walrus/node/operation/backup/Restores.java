@@ -1,5 +1,6 @@
 package io.walrus.node.operation.backup;
 
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
@@ -24,11 +25,8 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stages;
-import io.walrus.protocol.BackupCommand;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -49,10 +47,21 @@ import java.util.function.Supplier;
  */
 public final class Restores {
 
+    /** Entries of a segment that has {@code total} offsets, from {@code offset} on. */
+    public record Piece(
+            String partition,
+            long topicId,
+            int replicas,
+            int segment,
+            long generation,
+            long total,
+            long offset,
+            List<Buffer> entries) {}
+
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
-    private final PeerLinks peers;
+    private final BackupLinks links;
     private final Supplier<Set<Integer>> liveNodes;
     private final RestoredSegments segments;
     private final int topicsMax;
@@ -67,16 +76,17 @@ public final class Restores {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
-        this.peers = peers;
+        this.links = new BackupLinks(metadata, peers);
         this.liveNodes = liveNodes;
         this.topicsMax = topicsMax;
         this.segments = new RestoredSegments(store);
-        metadata.onChange(
-                change -> {
-                    if (metadata.view().restore().isEmpty()) {
-                        segments.forgetUnfinished();
-                    }
-                });
+    }
+
+    /** Forgets the unfinished segments once no restore is in progress. */
+    public void onChange() {
+        if (metadata.view().restore().isEmpty()) {
+            segments.forgetUnfinished();
+        }
     }
 
     /**
@@ -84,9 +94,9 @@ public final class Restores {
      *
      * @param isForwarded whether another node asks only whether this one is empty
      */
-    public CompletionStage<Reply> step(BackupCommand.Restore request, boolean isForwarded) {
+    public CompletionStage<Void> step(Buffer request, boolean isForwarded) {
         if (isForwarded) {
-            return checkEmptyHere().thenApply(empty -> Reply.ok());
+            return checkEmptyHere();
         }
         JsonObject step;
         MetadataCommand command;
@@ -94,7 +104,7 @@ public final class Restores {
         boolean isCompacted;
         boolean hasTransactions;
         try {
-            step = new JsonObject(request.step());
+            step = new JsonObject(request);
             command = commandOf(step, true);
             partitions = step.getInteger("partitions", 0);
             isCompacted = step.getBoolean("compacted", false);
@@ -124,11 +134,8 @@ public final class Restores {
         }
     }
 
-    private CompletionStage<Reply> perform(
-            BackupCommand.Restore request,
-            JsonObject step,
-            MetadataCommand command,
-            int partitions) {
+    private CompletionStage<Void> perform(
+            Buffer request, JsonObject step, MetadataCommand command, int partitions) {
         if (command instanceof OperationsCommand.BeginRestore) {
             checkLimit("the backup has", partitions);
             return begin(request, command);
@@ -146,7 +153,7 @@ public final class Restores {
                                         // Level 8 can restore a lost segment too, only without the
                                         // mark.
                                         ? propose(commandOf(step, false))
-                                        : CompletableFuture.completedStage(replyTo(outcome)));
+                                        : requireApplied(outcome));
     }
 
     private void checkLimit(String subject, long partitions) {
@@ -206,7 +213,7 @@ public final class Restores {
      * Restored topics keep their ids, and a deleted topic of this cluster may have had the same
      * name and id. So no member may have data left from it.
      */
-    private CompletionStage<Reply> begin(BackupCommand.Restore request, MetadataCommand command) {
+    private CompletionStage<Void> begin(Buffer request, MetadataCommand command) {
         return upToDate()
                 .thenCompose(
                         view -> {
@@ -215,9 +222,8 @@ public final class Restores {
                             }
                             return onAll(
                                             List.copyOf(view.nodes().keySet()),
-                                            request,
                                             this::checkEmptyHere,
-                                            ok -> null)
+                                            node -> links.checkEmpty(node, request))
                                     .thenCompose(empty -> propose(command));
                         });
     }
@@ -234,69 +240,57 @@ public final class Restores {
                         });
     }
 
-    private CompletionStage<Reply> propose(MetadataCommand command) {
-        return Upgrades.propose(metadata, command).thenApply(Restores::replyTo);
+    private CompletionStage<Void> propose(MetadataCommand command) {
+        return Upgrades.propose(metadata, command).thenCompose(Restores::requireApplied);
     }
 
-    private static Reply replyTo(Outcome outcome) {
+    private static CompletionStage<Void> requireApplied(Outcome outcome) {
         return outcome.isApplied()
-                ? Reply.ok()
-                : Refusals.ofNewFeature(outcome, "it is safe to repeat the request");
+                ? CompletableFuture.completedStage(null)
+                : Refusals.failed(
+                        Refusals.ofNewFeature(outcome, "it is safe to repeat the request"));
     }
 
     /**
-     * Answers LOAD.
+     * Answers LOAD and LOADX.
      *
      * @param isForwarded whether another node has chosen this one as a replica
      */
-    public CompletionStage<Reply> load(BackupCommand.Load load, boolean isForwarded) {
-        return load(load, load, 0, isForwarded);
-    }
-
-    /** Likewise, for LOADX. */
-    public CompletionStage<Reply> load(BackupCommand.LoadCompacted request, boolean isForwarded) {
-        return load(request, request.load(), request.generation(), isForwarded);
-    }
-
-    private CompletionStage<Reply> load(
-            Command request, BackupCommand.Load load, long generation, boolean isForwarded) {
+    public CompletionStage<Loaded> load(Piece load, boolean isForwarded) {
         ClusterMetadata known = metadata.view();
         return (isReserved(load, known) ? CompletableFuture.completedStage(known) : upToDate())
-                .thenCompose(
-                        view -> {
-                            if (!isReserved(load, view)) {
-                                throw new RefusedException(
-                                        ErrorCode.BAD_REQUEST,
-                                        "LOAD requires a restore in progress, and there is none for %s with id %d"
-                                                .formatted(load.partition(), load.topicId()));
-                            }
-                            if (generation > 0) {
-                                checkLevel("a compacted topic", view);
-                            }
-                            return isForwarded
-                                    ? loadHere(load, generation).thenApply(Loaded::toReply)
-                                    : onAll(
-                                                    placement(
-                                                                    load.replicas(),
-                                                                    load.partition(),
-                                                                    load.segment())
-                                                            .replicas(),
-                                                    request,
-                                                    () -> loadHere(load, generation),
-                                                    Loaded::in)
-                                            .thenApply(all -> Loaded.combine(all).toReply());
-                        });
+                .thenAccept(view -> check(load, view))
+                .thenCompose(checked -> isForwarded ? loadHere(load) : loadOnReplicas(load));
+    }
+
+    private static void check(Piece load, ClusterMetadata view) {
+        if (!isReserved(load, view)) {
+            throw new RefusedException(
+                    ErrorCode.BAD_REQUEST,
+                    "LOAD requires a restore in progress, and there is none for %s with id %d"
+                            .formatted(load.partition(), load.topicId()));
+        }
+        if (load.generation() > 0) {
+            checkLevel("a compacted topic", view);
+        }
+    }
+
+    private CompletionStage<Loaded> loadOnReplicas(Piece load) {
+        Placement chosen = placement(load.replicas(), load.partition(), load.segment());
+        return onAll(chosen.replicas(), () -> loadHere(load), node -> links.load(node, load))
+                .thenApply(Loaded::combine);
     }
 
     /** LOAD must never write into a topic that is in use. */
-    private static boolean isReserved(BackupCommand.Load load, ClusterMetadata view) {
+    private static boolean isReserved(Piece load, ClusterMetadata view) {
         return view.restore()
                 .filter(pending -> pending.reserves(load.topicId()))
                 .filter(pending -> pending.reserves(Partition.of(load.partition()).storedName()))
                 .isPresent();
     }
 
-    private CompletionStage<Loaded> loadHere(BackupCommand.Load load, long generation) {
+    private CompletionStage<Loaded> loadHere(Piece load) {
+        long generation = load.generation();
         StoredSegment segment =
                 new StoredTopic(Partition.of(load.partition()).storedName(), load.topicId())
                         .segment(load.segment())
@@ -331,34 +325,16 @@ public final class Restores {
     /** Runs a request on each of the nodes, and fails if any of them refuses it. */
     private <T> CompletionStage<List<T>> onAll(
             List<Integer> nodes,
-            Command request,
             Supplier<CompletionStage<T>> here,
-            Function<Reply, T> decoder) {
+            Function<Integer, CompletionStage<T>> there) {
         var results = new ArrayList<CompletionStage<T>>();
         for (int node : nodes) {
-            CompletionStage<T> result =
-                    node == self.nodeId() ? here.get() : ask(node, request).thenApply(decoder);
+            CompletionStage<T> result = node == self.nodeId() ? here.get() : there.apply(node);
             results.add(
                     result.exceptionallyCompose(
                             failure -> refusedBy(node, Refusals.from(failure))));
         }
         return Stages.all(results);
-    }
-
-    private CompletionStage<Reply> ask(int node, Command request) {
-        return metadata.view()
-                .node(node)
-                .map(member -> peers.askNode(member, request))
-                .orElseGet(
-                        () ->
-                                CompletableFuture.failedStage(
-                                        Reason.CHANGED.refusal(
-                                                "it has left the cluster; try again")))
-                .thenCompose(
-                        reply ->
-                                reply instanceof Reply.Err err
-                                        ? Refusals.failed(err)
-                                        : CompletableFuture.completedStage(reply));
     }
 
     private static <T> CompletionStage<T> refusedBy(int node, RefusedException refusal) {
@@ -378,7 +354,7 @@ public final class Restores {
      *     compacted has
      * @param size that size, if it is known
      */
-    private record Loaded(
+    public record Loaded(
             long stored,
             Map<Integer, String> holders,
             boolean isComplete,
@@ -392,7 +368,7 @@ public final class Restores {
             return new Loaded(shortest.stored, holders, shortest.isComplete, shortest.size);
         }
 
-        Reply toReply() {
+        public JsonObject toJson() {
             var replicas = new JsonArray();
             holders.forEach(
                     (node, store) -> replicas.add(JsonObject.of("node", node, "store", store)));
@@ -400,11 +376,10 @@ public final class Restores {
             if (isComplete) {
                 json.put("size", size.map(PartitionSnapshot::write).orElse(null));
             }
-            return new Reply.Json(json.encode());
+            return json;
         }
 
-        static Loaded in(Reply reply) {
-            var json = new JsonObject(((Reply.Json) reply).text());
+        static Loaded in(JsonObject json) {
             JsonObject holder = json.getJsonArray("holders").getJsonObject(0);
             long stored = json.getLong("stored");
             return new Loaded(

@@ -11,7 +11,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
-import io.walrus.protocol.Reply;
+import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * segment is open, whose leader has a coordinator of its own, and with {@code NO_GROUP} if the
  * group was not created.
  */
-final class GroupCoordinator implements Coordinator {
+public final class GroupCoordinator implements Coordinator {
 
     private static final long NEVER = Long.MIN_VALUE;
     private static final long CLOCK_CHECK_MILLIS = 1_000;
@@ -103,38 +103,15 @@ final class GroupCoordinator implements Coordinator {
         return store;
     }
 
-    /** Completes with the reply to any request but that for the group's state. */
-    CompletionStage<Reply> answer(GroupCommand command, BooleanSupplier isConnected) {
-        if (command instanceof GroupCommand.Take take) {
-            return take(take, false, isConnected);
-        }
-        if (command instanceof GroupCommand.TakeRecords records) {
-            return take(records.take(), true, isConnected);
-        }
-        if (command instanceof GroupCommand.Acknowledge ack) {
-            return acknowledge(ack.receipts()).thenApply(stored -> Reply.ok());
-        }
-        if (command instanceof GroupCommand.AcknowledgeInTransaction ack) {
-            lastAckMillis = clock.millis();
-            return transactions
-                    .reserve(ack.producer(), ack.receipts())
-                    .thenApply(stored -> Reply.ok());
-        }
-        if (command instanceof GroupCommand.GiveBack back) {
-            return giveBack(back.receipts(), back.delayMillis()).thenApply(GroupCoordinator::late);
-        }
-        if (command instanceof GroupCommand.Extend extend) {
-            return extend(extend.receipts(), extend.holdMillis()).thenApply(GroupCoordinator::late);
-        }
-        if (command instanceof GroupCommand.OfSettings set) {
-            return set(set).thenApply(stored -> Reply.ok());
-        }
-        if (command instanceof GroupCommand.Move move) {
-            return takes.move(Math.max(beginning(), PackedPlace.of(move.segment(), move.offset())))
-                    .thenRun(work::signal)
-                    .thenApply(stored -> Reply.ok());
-        }
-        throw new IllegalArgumentException(command.verb() + " has a method of its own");
+    /** Acknowledges entries once the producer's transaction commits. */
+    public CompletionStage<?> reserve(TransactionalProducer producer, List<Receipt> receipts) {
+        lastAckMillis = clock.millis();
+        return transactions.reserve(producer, receipts);
+    }
+
+    public CompletionStage<Void> move(int segment, long offset) {
+        return takes.move(Math.max(beginning(), PackedPlace.of(segment, offset)))
+                .thenRun(work::signal);
     }
 
     /** Sends the dead letters back, and returns their number. */
@@ -156,30 +133,14 @@ final class GroupCoordinator implements Coordinator {
         return millis == NEVER ? null : clock.millis() - millis;
     }
 
-    private CompletionStage<Reply> take(
-            GroupCommand.Take take, boolean asRecords, BooleanSupplier isConnected) {
+    public CompletionStage<List<Buffer>> take(TakeOptions take, BooleanSupplier isConnected) {
         lastTakeMillis = clock.millis();
-        return takes.take(take, asRecords, isConnected).thenApply(GroupCoordinator::taken);
+        return takes.take(take, isConnected);
     }
 
-    private static Reply taken(List<Buffer> entries) {
-        return entries.isEmpty() ? Reply.empty() : new Reply.Entries(entries);
-    }
-
-    private static Reply late(List<Receipt> late) {
-        return late.isEmpty()
-                ? Reply.ok()
-                : new Reply.Entries(late.stream().map(Receipt::write).toList());
-    }
-
-    private CompletionStage<Void> set(GroupCommand.OfSettings set) {
-        GroupCommand.Set asked = set.settings();
-
-        return store.set(
-                new GroupSettings(asked.maxDeliveries(), asked.deadLetters()),
-                PackedPlace.of(asked.segment(), asked.offset()),
-                beginning(),
-                set instanceof GroupCommand.SetByKey);
+    public CompletionStage<Void> set(
+            GroupSettings settings, int segment, long offset, boolean isByKey) {
+        return store.set(settings, PackedPlace.of(segment, offset), beginning(), isByKey);
     }
 
     private long beginning() {
@@ -190,7 +151,7 @@ final class GroupCoordinator implements Coordinator {
     }
 
     /** Also for entries that timed out or became dead letters: the work is done. */
-    private CompletionStage<Void> acknowledge(List<Receipt> receipts) {
+    public CompletionStage<Void> acknowledge(List<Receipt> receipts) {
         long now = clock.millis();
         lastAckMillis = now;
         long[] places = distinctPlaces(receipts);
@@ -237,7 +198,7 @@ final class GroupCoordinator implements Coordinator {
     }
 
     /** Completes with the receipts of entries that the worker did not have any more. */
-    private CompletionStage<List<Receipt>> extend(List<Receipt> receipts, int holdMillis) {
+    public CompletionStage<List<Receipt>> extend(List<Receipt> receipts, int holdMillis) {
         long due = clock.millis() + holdMillis;
         var late = new ArrayList<Receipt>();
         return store.with(state -> store.change(Kind.EXTEND, due, held(state, receipts, late)))
@@ -245,7 +206,7 @@ final class GroupCoordinator implements Coordinator {
     }
 
     /** Likewise. What was delivered often enough becomes a dead letter at once. */
-    private CompletionStage<List<Receipt>> giveBack(List<Receipt> receipts, int delayMillis) {
+    public CompletionStage<List<Receipt>> giveBack(List<Receipt> receipts, int delayMillis) {
         long due = clock.millis() + delayMillis;
         var late = new ArrayList<Receipt>();
         var exhausted = new HashMap<Long, String>();

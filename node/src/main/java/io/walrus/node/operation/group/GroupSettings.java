@@ -9,7 +9,7 @@ import io.walrus.report.GroupReport;
  *     letter; 0: never
  * @param deadLetters the topic that gets them
  */
-record GroupSettings(int maxDeliveries, String deadLetters) {
+public record GroupSettings(int maxDeliveries, String deadLetters) {
 
     static GroupSettings of(GroupReport report) {
         return new GroupSettings(report.maxDeliveries(), report.deadLetterTopic());

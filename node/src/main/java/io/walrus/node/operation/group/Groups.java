@@ -28,9 +28,7 @@ import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.ReadableEntries;
-import io.walrus.protocol.Reply;
 import io.walrus.report.GroupReport;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,7 +40,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -273,12 +270,16 @@ public final class Groups {
     }
 
     /** Answers a request about a group whose own topic has its open segment here. */
-    public CompletionStage<Reply> answer(
+    public <T> CompletionStage<T> onCoordinator(
             TopicMetadata own,
             TopicMetadata topic,
-            GroupCommand command,
-            BooleanSupplier isConnected) {
-        return onCoordinator(own, topic, group -> group.answer(command, isConnected));
+            Function<GroupCoordinator, CompletionStage<T>> step) {
+        return coordinator(own, StoredTopic.of(topic))
+                .thenCompose(
+                        group ->
+                                inherit(group, topic)
+                                        .thenCompose(ready -> step.apply(group))
+                                        .exceptionallyCompose(failure -> refuse(group, failure)));
     }
 
     /** Likewise, returns the group's state. */
@@ -289,18 +290,6 @@ public final class Groups {
     /** Likewise, sends the group's dead letters back and returns their number. */
     public CompletionStage<Integer> redrive(TopicMetadata own, TopicMetadata topic) {
         return onCoordinator(own, topic, GroupCoordinator::redrive);
-    }
-
-    private <T> CompletionStage<T> onCoordinator(
-            TopicMetadata own,
-            TopicMetadata topic,
-            Function<GroupCoordinator, CompletionStage<T>> step) {
-        return coordinator(own, StoredTopic.of(topic))
-                .thenCompose(
-                        group ->
-                                inherit(group, topic)
-                                        .thenCompose(ready -> step.apply(group))
-                                        .exceptionallyCompose(failure -> refuse(group, failure)));
     }
 
     /** Gives an inherited group that has no state yet the settings that it has in partition 0. */

@@ -1,7 +1,6 @@
 package io.walrus.node.operation.group;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
@@ -22,8 +21,7 @@ import java.util.Set;
 final class Handout {
 
     private final GroupState state;
-    private final GroupCommand.Take take;
-    private final boolean asRecords;
+    private final TakeOptions take;
     private final long nowMillis;
     private final List<PlacedEntry> given = new ArrayList<>();
     private final List<PlacedEntry> seen = new ArrayList<>();
@@ -34,13 +32,9 @@ final class Handout {
 
     private long bytes;
 
-    /**
-     * @param asRecords whether the worker gets stored records instead of plain payloads
-     */
-    Handout(GroupState state, GroupCommand.Take take, boolean asRecords, long nowMillis) {
+    Handout(GroupState state, TakeOptions take, long nowMillis) {
         this.state = state;
         this.take = take;
-        this.asRecords = asRecords;
         this.nowMillis = nowMillis;
     }
 
@@ -70,7 +64,7 @@ final class Handout {
     }
 
     private boolean give(PlacedEntry entry) {
-        int size = asRecords ? entry.stored().length() : entry.bytes();
+        int size = take.asRecords() ? entry.stored().length() : entry.bytes();
         if (!given.isEmpty()
                 && (given.size() >= take.maxEntries() || bytes + size > take.maxBytes())) {
             return false;
@@ -108,7 +102,7 @@ final class Handout {
                             PackedPlace.segment(place),
                             PackedPlace.offset(place),
                             state.pending().deliveries(place));
-            entries.add(receipt.with(asRecords ? entry.stored() : entry.payload()));
+            entries.add(receipt.with(take.asRecords() ? entry.stored() : entry.payload()));
         }
         return entries;
     }

@@ -5,7 +5,6 @@ import io.walrus.node.operation.group.PlaceReader.Found;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.GroupCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -37,19 +36,17 @@ final class TakeQueue {
     /**
      * A request that waits for its turn.
      *
-     * @param asRecords whether it asks for stored records instead of plain payloads
      * @param isConnected whether its client still waits for the reply
      * @param answer completes with the entries behind their receipts
      */
     private record Waiting(
-            GroupCommand.Take take,
-            boolean asRecords,
+            TakeOptions take,
             BooleanSupplier isConnected,
             CompletableFuture<List<Buffer>> answer,
             int repeats) {
 
         Waiting repeated(int count) {
-            return new Waiting(take, asRecords, isConnected, answer, count);
+            return new Waiting(take, isConnected, answer, count);
         }
 
         int bytesMax() {
@@ -86,9 +83,8 @@ final class TakeQueue {
     }
 
     /** Completes with the entries, none if there are none now. */
-    CompletionStage<List<Buffer>> take(
-            GroupCommand.Take take, boolean asRecords, BooleanSupplier isConnected) {
-        var waiting = new Waiting(take, asRecords, isConnected, new CompletableFuture<>(), 0);
+    CompletionStage<List<Buffer>> take(TakeOptions take, BooleanSupplier isConnected) {
+        var waiting = new Waiting(take, isConnected, new CompletableFuture<>(), 0);
         synchronized (this) {
             queue.add(waiting);
         }
@@ -223,8 +219,7 @@ final class TakeQueue {
                                     due.gone().stream()
                                             .filter(place -> state.isClaimed(place, claim.number()))
                                             .toList());
-                            var handout =
-                                    new Handout(state, waiting.take(), waiting.asRecords(), now);
+                            var handout = new Handout(state, waiting.take(), now);
                             offer(handout, state, claim, due, fresh);
                             handouts[0] = handout;
                             CompletionStage<Void> storing = store.change(handout.change());

@@ -66,7 +66,7 @@ public final class TransactionLinks {
         return router.onLeader(topic, new PeerCall<>(status, STATUS), statusHere);
     }
 
-    private static Reply toReply(Object value) {
+    public static Reply toReply(Object value) {
         return new Reply.Json(TransactionJson.encode(value).toString());
     }
 

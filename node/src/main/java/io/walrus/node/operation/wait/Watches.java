@@ -9,8 +9,6 @@ import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.Reply;
-import io.walrus.protocol.WatchCommand;
 import io.walrus.protocol.WatchCommand.Item;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,8 +38,12 @@ public final class Watches {
     /** Runs the WAITs that other nodes have asked for. */
     @FunctionalInterface
     public interface Source {
-        /** Returns what cancels the WAIT, after which its reply is ignored. */
-        Runnable await(Command.Wait wait, Consumer<Reply> ended);
+        /**
+         * Returns what cancels the WAIT, after which its end is ignored.
+         *
+         * @param ended gets true if the WAIT has failed
+         */
+        Runnable await(Item place, int millis, Consumer<Boolean> ended);
     }
 
     /** A WAIT for this segment of a group's state, which never exists, waits for work. */
@@ -118,12 +120,6 @@ public final class Watches {
      */
     public void watchGroup(int coordinator, String state) {
         watch(coordinator, state, GROUP_SEGMENT, 0);
-    }
-
-    /** Answers another node's WATCH. */
-    public Reply receive(WatchCommand command) {
-        receive(command.node(), command.items());
-        return Reply.ok();
     }
 
     /** Accepts the watches and signals of a node. */
@@ -219,14 +215,13 @@ public final class Watches {
             if (earlier != null) {
                 earlier.cancelled.complete(null);
             }
-            var wait =
-                    new Command.Wait(item.partition(), item.segment(), item.offset(), WATCH_MILLIS);
             Runnable cancel =
                     source.await(
-                            wait,
-                            reply ->
+                            item,
+                            WATCH_MILLIS,
+                            hasFailed ->
                                     scheduler
-                                            .delay(reply instanceof Reply.Err ? PAUSE_MILLIS : 0)
+                                            .delay(hasFailed ? PAUSE_MILLIS : 0)
                                             .thenRun(() -> signal(Target.of(item), next)));
             var unused = next.cancelled.thenRun(cancel);
         }

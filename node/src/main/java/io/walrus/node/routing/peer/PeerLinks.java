@@ -4,6 +4,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClientException;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -128,6 +130,27 @@ public final class PeerLinks {
     /** Asks a node for its METRICS; always completes. */
     public CompletionStage<Reply> metrics(NodeMetadata node) {
         return askNode(node, new Command.Metrics());
+    }
+
+    /** Like {@link #metrics}, and returns the JSON unless the request has failed. */
+    public CompletionStage<Optional<String>> metricsJson(NodeMetadata node) {
+        return metrics(node).thenApply(PeerLinks::jsonIn);
+    }
+
+    private static Optional<String> jsonIn(Reply reply) {
+        return reply instanceof Reply.Json json ? Optional.of(json.text()) : Optional.empty();
+    }
+
+    /** Asks a node for the sizes of its segments; the result is empty if it does not answer. */
+    public CompletionStage<JsonObject> sizes(NodeMetadata node, String topic, long topicId) {
+        return askBriefly(node, new PinnedCommand(topicId, 0, new Command.Sizes(topic)))
+                .thenApply(reply -> new JsonObject(jsonIn(reply).orElse("{}")))
+                .exceptionally(malformed -> new JsonObject());
+    }
+
+    /** Asks a leader to roll its segment over, and ignores the reply. */
+    public void roll(NodeMetadata leader, String topic, long topicId) {
+        ask(leader, new PinnedCommand(topicId, 0, new Command.Roll(topic)));
     }
 
     /** Sends a request that is not about a topic; always completes. */

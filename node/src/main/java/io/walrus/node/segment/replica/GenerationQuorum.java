@@ -10,7 +10,6 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.storage.format.StoredSegment;
-import io.walrus.protocol.Command;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -66,7 +65,7 @@ final class GenerationQuorum {
     private final Supplier<Set<Integer>> liveNodes;
     private final Replica self;
     private final StoredSegment output;
-    private final Command.OnTopic request;
+    private final long count;
     private final Map<Replica, Target> targets = new LinkedHashMap<>();
     private final AtomicInteger lackingTicks = new AtomicInteger();
     private final CompletableFuture<List<Replica>> done = new CompletableFuture<>();
@@ -83,7 +82,7 @@ final class GenerationQuorum {
         this.liveNodes = liveNodes;
         this.self = self;
         this.output = output;
-        this.request = ReplicaLinks.copyRequest(output, count, self.node());
+        this.count = count;
     }
 
     /** See {@link Replication#replicate}. */
@@ -178,10 +177,9 @@ final class GenerationQuorum {
         if (replica.equals(self) || !add(replica, target)) {
             return;
         }
-        links.askUntil(
-                        replica.node(),
-                        output,
-                        request,
+        links.outageQueue(replica.node())
+                .repeat(
+                        () -> links.copy(replica.node(), output, count, self.node()),
                         () -> done.isDone() || target.hasFailed(),
                         failure -> refused(target, failure))
                 .whenComplete(

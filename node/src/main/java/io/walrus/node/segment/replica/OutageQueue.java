@@ -5,7 +5,6 @@ import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Ticker;
-import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -66,7 +65,7 @@ final class OutageQueue {
     /** The entries and cursors that were sent to the node and are not answered yet. */
     final AtomicInteger writesInFlight = new AtomicInteger();
 
-    private final Function<StoredSegment, CompletionStage<Reply>> ping;
+    private final Function<StoredSegment, CompletionStage<?>> ping;
     private final FailureLog log;
     private final Retry retry;
     private final Ticker ticker;
@@ -80,8 +79,7 @@ final class OutageQueue {
     /**
      * @param ping sends a harmless request about a segment; it is the probe if any sender waits
      */
-    OutageQueue(
-            int node, Scheduler scheduler, Function<StoredSegment, CompletionStage<Reply>> ping) {
+    OutageQueue(int node, Scheduler scheduler, Function<StoredSegment, CompletionStage<?>> ping) {
         this.ping = ping;
         this.log = new FailureLog(() -> "replication to node " + node);
         this.retry = new Retry(scheduler, PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);

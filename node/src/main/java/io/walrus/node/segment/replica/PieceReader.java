@@ -9,10 +9,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Stages;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.GenerationCommand;
-import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -135,45 +132,30 @@ final class PieceReader {
 
     private CompletionStage<Piece> piece(StoredSegment segment, long first, long count, int node) {
         boolean isBlocks = segment.generation() > 0;
-        CompletionStage<Reply> answer =
-                node == links.self() && !isBlocks
-                        ? TimedEntry.read(store.replicas(), segment, first, PIECE_BYTES)
-                        : links.ask(
-                                node,
-                                segment,
-                                isBlocks ? blocks(segment, first) : raw(segment, first));
+        CompletionStage<ReplicaRequests.Chunk> answer =
+                isBlocks
+                        ? links.blocks(node, segment, first, store.packed().hasZstd())
+                        : raw(node, segment, first);
         return answer.thenApply(
-                reply -> {
-                    if (reply instanceof Reply.Batch batch && !batch.entries().isEmpty()) {
-                        return new Piece(
-                                first, batch.entries(), isBlocks ? batch.nextOffset() : count);
+                chunk -> {
+                    if (!chunk.items().isEmpty()) {
+                        return new Piece(first, chunk.items(), isBlocks ? chunk.end() : count);
                     }
                     throw notNow(
                             "node %d does not have entry %d of %s".formatted(node, first, segment));
                 });
     }
 
-    private Command.OnTopic blocks(StoredSegment segment, long first) {
-        return new GenerationCommand.Blocks(
-                segment.topic().name(),
-                segment.number(),
-                segment.generation(),
-                first,
-                store.packed().hasZstd()
-                        ? GenerationCommand.Blocks.ZSTD
-                        : GenerationCommand.Blocks.DEFLATE);
-    }
-
-    private Command.OnTopic raw(StoredSegment segment, long offset) {
+    private CompletionStage<ReplicaRequests.Chunk> raw(
+            int node, StoredSegment segment, long offset) {
+        if (node == links.self()) {
+            return TimedEntry.read(store.replicas(), segment, offset, PIECE_BYTES);
+        }
         boolean isSmall =
                 links.known(segment)
                         .filter(known -> bytesOf(known) <= BulkSender.READ_BYTES_MAX)
                         .isPresent();
-        return new Command.Raw(
-                segment.topic().name(),
-                segment.number(),
-                offset,
-                isSmall ? BulkSender.READ_BYTES_MAX : PIECE_BYTES);
+        return links.raw(node, segment, offset, isSmall ? BulkSender.READ_BYTES_MAX : PIECE_BYTES);
     }
 
     /** The logical size of a segment, or the largest possible one if none is recorded. */

@@ -16,7 +16,6 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Stalls;
-import io.walrus.protocol.Command;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -124,10 +123,10 @@ final class RecoveryRun {
     }
 
     private void fence(Replica replica) {
-        var request = new Command.Fence(topic.name(), segment.number(), segment.epoch());
+
         links.outageQueue(replica.node())
                 .repeat(
-                        () -> links.fence(replica, stored, request),
+                        () -> links.fence(replica, stored, segment.epoch()),
                         () -> isOver() || !replica.isIn(metadata.view()),
                         failure -> ReplicaLinks.refusalIn(failure).ifPresent(work::failed))
                 .thenAccept(this::add);

@@ -1,6 +1,8 @@
 package io.walrus.node.segment.replica;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
@@ -10,6 +12,8 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.RemovedSegments;
+import io.walrus.node.segment.replica.ReplicaRequests.Chunk;
+import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Failures;
@@ -19,16 +23,14 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Requests about replicas to other nodes, wherever these are now. Any thread; nothing blocks. */
 final class ReplicaLinks {
@@ -38,15 +40,22 @@ final class ReplicaLinks {
         CompletionStage<Reply> send(NodeMetadata node, Command.OnTopic command);
     }
 
+    /** What this node asks of its own replicas. */
+    interface Local {
+        CompletionStage<SegmentRecovery.Answer> fence(StoredSegment segment, long epoch);
+
+        CompletionStage<Void> copy(StoredSegment segment, long count, int source);
+
+        CompletionStage<Chunk> blocks(StoredSegment segment, long first, boolean hasZstd);
+    }
+
     private final int self;
     private final MetadataService metadata;
     private final Scheduler scheduler;
     private final Sender ordered;
     private final Sender unordered;
     private final Map<Integer, OutageQueue> outages = new ConcurrentHashMap<>();
-    private BiConsumer<PinnedCommand, Consumer<Reply>> here;
-    private BiFunction<StoredTopic, Command.Fence, CompletionStage<SegmentRecovery.Answer>>
-            fenceHere;
+    private Local here;
 
     ReplicaLinks(
             int self,
@@ -62,15 +71,37 @@ final class ReplicaLinks {
     }
 
     /** Sets the handler of requests from this node to itself; call it before the first one. */
-    void answerHere(BiConsumer<PinnedCommand, Consumer<Reply>> requests) {
+    void answerHere(Local requests) {
         here = requests;
     }
 
-    /** Likewise, for {@link #fence}. */
-    void fenceHere(
-            BiFunction<StoredTopic, Command.Fence, CompletionStage<SegmentRecovery.Answer>>
-                    fences) {
-        fenceHere = fences;
+    /** Returns the line on which a follower gets the entries of an open segment. */
+    ReplicaSender.Line lineTo(int node, StoredSegment segment, long epoch, ReplicaStore log) {
+        return new ReplicaSender.Line() {
+            @Override
+            public CompletionStage<Reply> send(long offset, List<Buffer> entries) {
+                String topic = segment.topic().name();
+                return replicate(
+                        node, new Command.Store(topic, segment.number(), epoch, offset, entries));
+            }
+
+            @Override
+            public CompletionStage<List<Buffer>> read(long offset, int bytesMax) {
+                return log.raw(segment, offset, bytesMax).thenApply(TimedEntry::writeAll);
+            }
+
+            @Override
+            public boolean awaitNode(Runnable task) {
+                return outageQueue(node).await(segment, task);
+            }
+        };
+    }
+
+    CompletionStage<?> storeCursor(int node, StoredSegment segment, long epoch, CursorPosition to) {
+        var request =
+                new Command.StoreCursor(
+                        segment.topic().name(), segment.number(), epoch, to.segment(), to.offset());
+        return unlessRefused(node, replicate(node, request));
     }
 
     /**
@@ -87,37 +118,70 @@ final class ReplicaLinks {
      * Any other request about a segment; it does not delay entries. Fails with a {@link
      * RefusedException} that names the node if the reply is an error, or if none came.
      */
-    CompletionStage<Reply> ask(int node, StoredSegment segment, Command.OnTopic command) {
+    private CompletionStage<Reply> ask(int node, StoredSegment segment, Command.OnTopic command) {
         var pinned = new PinnedCommand(segment.topic().id(), 0, command);
-        CompletableFuture<Reply> answer = new CompletableFuture<>();
-        if (node == self) {
-            here.accept(pinned, answer::complete);
-        } else {
-            Stages.relay(to(node, pinned, unordered), answer);
-        }
-        return unlessRefused(node, answer);
+        return unlessRefused(node, to(node, pinned, unordered));
+    }
+
+    /** Runs a request on this node, and fails like {@link #ask}. */
+    private <T> CompletionStage<T> askHere(
+            StoredSegment segment, Supplier<CompletionStage<T>> work) {
+        var result = new CompletableFuture<T>();
+        Stages.onComplete(
+                ifTopicExists(segment.topic(), work),
+                result::complete,
+                failure -> result.completeExceptionally(refusedBy(self, Refusals.of(failure))));
+        return result;
+    }
+
+    private <T> CompletionStage<T> ifTopicExists(
+            StoredTopic topic, Supplier<CompletionStage<T>> work) {
+        return topic.knownIn(metadata.view()).isPresent()
+                ? work.get()
+                : Refusals.failed(Reply.Err.unknownTopic(topic.name()));
     }
 
     /** Like {@link #ask}, for FENCE. */
     CompletionStage<SegmentRecovery.Answer> fence(
-            Replica replica, StoredSegment segment, Command.Fence request) {
-        return replica.node() == self
-                ? fenceHere.apply(segment.topic(), request)
-                : ask(replica.node(), segment, request)
-                        .thenApply(
-                                reply ->
-                                        SegmentRecovery.Answer.of(
-                                                replica, ((Reply.Json) reply).text()));
+            Replica replica, StoredSegment segment, long epoch) {
+        if (replica.node() == self) {
+            return ifTopicExists(segment.topic(), () -> here.fence(segment, epoch));
+        }
+        var request = new Command.Fence(segment.topic().name(), segment.number(), epoch);
+        return ask(replica.node(), segment, request)
+                .thenApply(
+                        reply -> SegmentRecovery.Answer.of(replica, ((Reply.Json) reply).text()));
     }
 
-    /** Repeats {@link #ask} until it succeeds or {@code isOver}; see {@link OutageQueue}. */
-    CompletionStage<Reply> askUntil(
-            int node,
-            StoredSegment segment,
-            Command.OnTopic command,
-            BooleanSupplier isOver,
-            Consumer<Throwable> failed) {
-        return outageQueue(node).repeat(() -> ask(node, segment, command), isOver, failed);
+    /** Makes a node copy a segment from the source, and seal it. */
+    CompletionStage<?> copy(int node, StoredSegment segment, long count, int source) {
+        return node == self
+                ? askHere(segment, () -> here.copy(segment, count, source))
+                : ask(node, segment, copyRequest(segment, count, source));
+    }
+
+    CompletionStage<Chunk> blocks(int node, StoredSegment segment, long first, boolean hasZstd) {
+        if (node == self) {
+            return askHere(segment, () -> here.blocks(segment, first, hasZstd));
+        }
+        int codec = hasZstd ? GenerationCommand.Blocks.ZSTD : GenerationCommand.Blocks.DEFLATE;
+        String topic = segment.topic().name();
+        var request =
+                new GenerationCommand.Blocks(
+                        topic, segment.number(), segment.generation(), first, codec);
+        return ask(node, segment, request).thenApply(ReplicaLinks::chunkIn);
+    }
+
+    /** Reads entries from another node. */
+    CompletionStage<Chunk> raw(int node, StoredSegment segment, long offset, int bytesMax) {
+        var request = new Command.Raw(segment.topic().name(), segment.number(), offset, bytesMax);
+        return ask(node, segment, request).thenApply(ReplicaLinks::chunkIn);
+    }
+
+    private static Chunk chunkIn(Reply reply) {
+        return reply instanceof Reply.Batch batch
+                ? new Chunk(batch.entries(), batch.nextOffset())
+                : Chunk.EMPTY;
     }
 
     /** Whether the last request to that node got no reply. */
@@ -140,20 +204,24 @@ final class ReplicaLinks {
     }
 
     /** Turns an error, or a missing reply, into a {@link RefusedException} that names the node. */
-    static CompletionStage<Reply> unlessRefused(int node, CompletionStage<Reply> answer) {
+    private static CompletionStage<Reply> unlessRefused(int node, CompletionStage<Reply> answer) {
         var result = new CompletableFuture<Reply>();
         Stages.onComplete(
                 answer,
                 reply -> {
                     if (reply instanceof Reply.Err err) {
-                        String why = "node %d answered: %s".formatted(node, err.message());
-                        result.completeExceptionally(new RefusedException(err).withMessage(why));
+                        result.completeExceptionally(refusedBy(node, err));
                     } else {
                         result.complete(reply);
                     }
                 },
                 failure -> result.completeExceptionally(new NoReplyException(node, failure)));
         return result;
+    }
+
+    private static RefusedException refusedBy(int node, Reply.Err err) {
+        return new RefusedException(err)
+                .withMessage("node %d answered: %s".formatted(node, err.message()));
     }
 
     /** The cause of a failure, unless it is a missing reply, which is logged here once per node. */
@@ -207,7 +275,7 @@ final class ReplicaLinks {
     }
 
     /** The request that makes a node copy this generation of a segment from the source. */
-    static Command.OnTopic copyRequest(StoredSegment segment, long count, int source) {
+    private static Command.OnTopic copyRequest(StoredSegment segment, long count, int source) {
         String topic = segment.topic().name();
         return segment.generation() == 0
                 ? new Command.Copy(topic, segment.number(), count, source)

@@ -18,18 +18,14 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SharedRounds;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.GenerationCommand;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -41,7 +37,16 @@ import java.util.function.Supplier;
  * segment that it once saw being sealed is never open for it again, also after a restart. Any
  * thread; nothing blocks.
  */
-public final class ReplicaRequests {
+public final class ReplicaRequests implements ReplicaLinks.Local {
+
+    /**
+     * Entries or blocks in their stored form.
+     *
+     * @param end the offset after these entries, or the number of all blocks
+     */
+    public record Chunk(List<Buffer> items, long end) {
+        static final Chunk EMPTY = new Chunk(List.of(), 0);
+    }
 
     /** A copy that takes longer goes on behind its answer. */
     private static final long COPY_MILLIS = 500;
@@ -69,44 +74,20 @@ public final class ReplicaRequests {
         this.catchUps = new SharedRounds<>(metadata::catchUp);
     }
 
-    /** Answers any of the requests below; refuses other ones. */
-    void answer(PinnedCommand pinned, Consumer<Reply> answer) {
-        Command.OnTopic request = pinned.request();
-        Optional<TopicMetadata> topic =
-                new StoredTopic(request.topic(), pinned.topicId()).knownIn(metadata.view());
-        if (topic.isEmpty()) {
-            answer.accept(Reply.Err.unknownTopic(request.topic()));
-        } else if (request instanceof GenerationCommand command) {
-            generation(topic.get(), command, answer);
-        } else if (request instanceof Command.Copy copy) {
-            copy(topic.get(), copy, answer);
-        } else if (request instanceof Command.Raw raw) {
-            raw(topic.get(), raw, answer);
-        } else {
-            answer.accept(new Reply.Err(ErrorCode.UNSUPPORTED, request.verb() + " to itself"));
-        }
-    }
-
-    public void store(TopicMetadata topic, Command.Store request, Consumer<Reply> answer) {
-        answer(
-                answer,
-                ifSegment(
-                        topic,
-                        request.segment(),
-                        known -> isOpenReplica(known, request.epoch()),
-                        held ->
-                                store(held, request)
-                                        .thenApply(
-                                                count ->
-                                                        new Reply.Place(
-                                                                request.segment(), count))));
+    /** Returns the number of entries that this replica has stored in a row. */
+    public CompletionStage<Long> store(
+            StoredSegment segment, long epoch, long offset, List<Buffer> entries) {
+        return ifSegment(
+                segment,
+                known -> isOpenReplica(known, epoch),
+                held -> store(held, offset, entries));
     }
 
     /** What was appended together has one time, and so it is stored together here too. */
-    private CompletionStage<Long> store(StoredSegment held, Command.Store request) {
+    private CompletionStage<Long> store(StoredSegment held, long first, List<Buffer> entries) {
         CompletionStage<Long> last = null;
-        long offset = request.offset();
-        for (TimedEntry.Run run : TimedEntry.byTime(request.entries())) {
+        long offset = first;
+        for (TimedEntry.Run run : TimedEntry.byTime(entries)) {
             CompletionStage<Long> stored =
                     store.replicas().store(held, offset, run.entries(), run.appendedAt());
             last = last == null ? stored : last.thenCompose(before -> stored);
@@ -119,44 +100,20 @@ public final class ReplicaRequests {
         return last;
     }
 
-    public void moveCursor(
-            TopicMetadata topic, Command.StoreCursor request, Consumer<Reply> answer) {
-        var place = new CursorPosition(request.cursorSegment(), request.cursorOffset());
-        answer(
-                answer,
-                ifSegment(
-                        topic,
-                        request.segment(),
-                        known -> isOpenReplica(known, request.epoch()),
-                        held ->
-                                store.replicas()
-                                        .moveCursor(held, place)
-                                        .thenApply(moved -> Reply.ok())));
-    }
-
-    public void fence(TopicMetadata topic, Command.Fence request, Consumer<Reply> answer) {
-        answer(answer, fence(topic, request).thenApply(SegmentRecovery.Answer::toReply));
-    }
-
-    /** Fences this node's replica for a recovery that this node runs. */
-    CompletionStage<SegmentRecovery.Answer> fenceOwn(StoredTopic topic, Command.Fence request) {
-        return topic.knownIn(metadata.view())
-                .map(known -> fence(known, request))
-                .orElseGet(
-                        () ->
-                                CompletableFuture.failedStage(
-                                        new RefusedException(
-                                                Reply.Err.unknownTopic(topic.name()))));
-    }
-
-    private CompletionStage<SegmentRecovery.Answer> fence(
-            TopicMetadata topic, Command.Fence request) {
+    public CompletionStage<?> moveCursor(StoredSegment segment, long epoch, CursorPosition place) {
         return ifSegment(
-                topic,
-                request.segment(),
+                segment,
+                known -> isOpenReplica(known, epoch),
+                held -> store.replicas().moveCursor(held, place));
+    }
+
+    @Override
+    public CompletionStage<SegmentRecovery.Answer> fence(StoredSegment segment, long epoch) {
+        return ifSegment(
+                segment,
                 known ->
                         known.state() != SegmentState.OPEN
-                                && known.epoch() >= request.epoch()
+                                && known.epoch() >= epoch
                                 && known.isAt(self.nodeId(), self.storeId()),
                 this::fence,
                 catchUps::next);
@@ -207,53 +164,48 @@ public final class ReplicaRequests {
      * A segment that its leader has sealed is open until the metadata says so. What was asked
      * before the cluster agreed on another count comes too late.
      */
-    public void copy(TopicMetadata topic, Command.Copy request, Consumer<Reply> answer) {
-        answer(
-                answer,
-                ifSegment(
-                        topic,
-                        request.segment(),
-                        known ->
-                                known.state() == SegmentState.OPEN
-                                        ? known.leaderNode() == request.node()
-                                        : known.count().orElse(request.count()) == request.count(),
-                        held -> copy(held, request.count(), request.node()),
-                        catchUps::next));
+    @Override
+    public CompletionStage<Void> copy(StoredSegment segment, long count, int source) {
+        if (segment.generation() > 0) {
+            return ifGeneration(segment, held -> copyBriefly(held, count, source));
+        }
+        return ifSegment(
+                segment,
+                known ->
+                        known.state() == SegmentState.OPEN
+                                ? known.leaderNode() == source
+                                : known.count().orElse(count) == count,
+                held -> copyBriefly(held, count, source),
+                catchUps::next);
     }
 
-    /** Answers COPYGEN and BLOCKS, also for a generation that is not published yet. */
-    public void generation(TopicMetadata topic, GenerationCommand request, Consumer<Reply> answer) {
-        StoredSegment held =
-                StoredTopic.of(topic)
-                        .segment(request.segment())
-                        .withGeneration(request.generation());
+    @Override
+    public CompletionStage<Chunk> blocks(StoredSegment segment, long first, boolean hasZstd) {
+        return ifGeneration(segment, held -> readBlocks(held, first, hasZstd));
+    }
+
+    /** Also accepts a generation that is not published yet. */
+    private <T> CompletionStage<T> ifGeneration(
+            StoredSegment held, Function<StoredSegment, CompletionStage<T>> work) {
         Supplier<Boolean> isKnown =
                 () -> known(held).isPresent() || RemovedSegments.isPending(held, metadata.view());
-        answer(
-                answer,
-                ifKnown(
-                        held,
-                        isKnown,
-                        one ->
-                                request instanceof GenerationCommand.Copy copy
-                                        ? copy(one, copy.count(), copy.node())
-                                        : blocks(one, (GenerationCommand.Blocks) request),
-                        catchUps::next));
+        return ifKnown(held, isKnown, work, catchUps::next);
     }
 
-    private CompletionStage<Reply> copy(StoredSegment held, long count, int from) {
+    private CompletionStage<Void> copyBriefly(StoredSegment held, long count, int from) {
         boolean isNew = isNoReplica(held);
         // The sender may already have seen this generation published without this node.
         if (isNew || known(held).isEmpty()) {
             copier.want(held);
         }
-        var reply = new CompletableFuture<Reply>();
-        answer(
-                reply::complete,
-                copier.copy(held, count, from, PieceReader.Pace.FULL, isNew)
-                        .thenApply(copied -> Reply.ok()));
+        var reply = new CompletableFuture<Void>();
+        Stages.onComplete(
+                copier.copy(held, count, from, PieceReader.Pace.FULL, isNew),
+                copied -> reply.complete(null),
+                reply::completeExceptionally);
         Runnable cancel =
-                scheduler.scheduleTimeout(COPY_MILLIS, () -> reply.complete(copying(held)));
+                scheduler.scheduleTimeout(
+                        COPY_MILLIS, () -> reply.completeExceptionally(copying(held)));
         return reply.whenComplete((answered, failure) -> cancel.run());
     }
 
@@ -265,67 +217,52 @@ public final class ReplicaRequests {
                 .isPresent();
     }
 
-    private Reply copying(StoredSegment held) {
-        return Refusals.copying(self.nodeId(), held, copier.copied(held)).reply();
+    private RefusedException copying(StoredSegment held) {
+        return Refusals.copying(self.nodeId(), held, copier.copied(held));
     }
 
-    private CompletionStage<Reply> blocks(StoredSegment held, GenerationCommand.Blocks request) {
+    private CompletionStage<Chunk> readBlocks(StoredSegment held, long first, boolean hasZstd) {
         return store.packed()
-                .blocks(
-                        held,
-                        request.block(),
-                        PieceReader.PIECE_BYTES,
-                        request.codec() == GenerationCommand.Blocks.ZSTD)
+                .blocks(held, first, PieceReader.PIECE_BYTES, hasZstd)
                 .thenApply(
                         blocks -> {
                             long total = store.packed().blockCount(held);
                             int count = Math.min(blocks.size(), Command.BATCH_ENTRIES_MAX);
-                            if (count == 0 || total < request.block() + count) {
+                            if (count == 0 || total < first + count) {
                                 throw Reason.CHANGED.refusal(
                                         "expected block %d of %s, found %d blocks"
-                                                .formatted(request.block(), held, total));
+                                                .formatted(first, held, total));
                             }
-                            return new Reply.Batch(held.number(), total, blocks.subList(0, count));
+                            return new Chunk(blocks.subList(0, count), total);
                         });
     }
 
     /** RAW is for generation 0, and a node that asks for it after compaction has to catch up. */
-    public void raw(TopicMetadata topic, Command.Raw request, Consumer<Reply> answer) {
-        StoredSegment held = StoredTopic.of(topic).segment(request.segment());
+    public CompletionStage<Chunk> raw(TopicMetadata topic, int number, long offset, int bytesMax) {
+        StoredSegment held = StoredTopic.of(topic).segment(number);
         boolean isReplaced =
                 !topic.isRemoved(held.number())
                         && RemovedSegments.isObsolete(held, metadata.view());
-        answer(
-                answer,
-                isReplaced
-                        ? CompletableFuture.failedStage(
-                                Reason.CHANGED.refusal(held + " was compacted"))
-                        : TimedEntry.read(
-                                store.replicas(), held, request.offset(), request.maxBytes()));
+        return isReplaced
+                ? CompletableFuture.failedStage(Reason.CHANGED.refusal(held + " was compacted"))
+                : TimedEntry.read(store.replicas(), held, offset, bytesMax);
     }
 
     /** Answers PRODS from this node's copy of a sealed segment. */
-    public void producers(
-            TopicMetadata topic, RecordCommand.Producers request, Consumer<Reply> answer) {
-        answer(
-                answer,
-                ifSegment(
-                        topic,
-                        request.segment(),
-                        known ->
-                                known.state() == SegmentState.SEALED
-                                        && known.isAt(self.nodeId(), self.storeId()),
-                        this::producers));
+    public CompletionStage<byte[]> producers(StoredSegment segment) {
+        return ifSegment(
+                segment,
+                known ->
+                        known.state() == SegmentState.SEALED
+                                && known.isAt(self.nodeId(), self.storeId()),
+                this::readProducers);
     }
 
-    private CompletionStage<Reply> producers(StoredSegment held) {
+    private CompletionStage<byte[]> readProducers(StoredSegment held) {
         OptionalLong count = known(held).map(SegmentMetadata::count).orElse(OptionalLong.empty());
         return count.isEmpty()
                 ? CompletableFuture.failedStage(Reason.CHANGED.refusal(held + " was removed"))
-                : store.replicas()
-                        .producers()
-                        .of(held, count.getAsLong())
-                        .thenApply(bytes -> new Reply.OkPayload(Buffer.buffer(bytes)));
+                : store.replicas().producers().of(held, count.getAsLong());
     }
 
     private boolean isOpenReplica(SegmentMetadata known, long epoch) {
@@ -335,21 +272,17 @@ public final class ReplicaRequests {
     }
 
     private <T> CompletionStage<T> ifSegment(
-            TopicMetadata topic,
-            int number,
+            StoredSegment held,
             Predicate<SegmentMetadata> isFine,
             Function<StoredSegment, CompletionStage<T>> work) {
-        return ifSegment(topic, number, isFine, work, metadata::catchUp);
+        return ifSegment(held, isFine, work, metadata::catchUp);
     }
 
-    /** A request that names no generation is about generation 0. */
     private <T> CompletionStage<T> ifSegment(
-            TopicMetadata topic,
-            int number,
+            StoredSegment held,
             Predicate<SegmentMetadata> isFine,
             Function<StoredSegment, CompletionStage<T>> work,
             Supplier<CompletionStage<Boolean>> catchUp) {
-        StoredSegment held = StoredTopic.of(topic).segment(number);
         return ifKnown(held, () -> known(held).filter(isFine).isPresent(), work, catchUp);
     }
 
@@ -391,10 +324,5 @@ public final class ReplicaRequests {
 
     private Optional<SegmentMetadata> known(StoredSegment held) {
         return held.knownIn(metadata.view());
-    }
-
-    private static void answer(Consumer<Reply> answer, CompletionStage<Reply> reply) {
-        reply.whenComplete(
-                (done, failure) -> answer.accept(failure == null ? done : Refusals.of(failure)));
     }
 }

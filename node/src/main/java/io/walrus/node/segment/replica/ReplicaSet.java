@@ -13,8 +13,6 @@ import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.HashMap;
@@ -38,7 +36,6 @@ final class ReplicaSet implements ReplicaFeed {
     private final StoredSegment segment;
     private final SegmentMetadata known;
     private final DurableQuorum quorum;
-    private final ReplicaStore log;
     private final ReplicaLinks links;
     private final Map<Replica, ReplicaSender> senders = new LinkedHashMap<>();
     private final Scheduler clock;
@@ -64,7 +61,6 @@ final class ReplicaSet implements ReplicaFeed {
         this.segment = segment;
         this.known = known;
         this.quorum = quorum;
-        this.log = log;
         this.links = links;
         this.clock = links.scheduler();
         this.cursorRetry = Retry.every(clock, CURSOR_RETRY_MILLIS);
@@ -73,7 +69,7 @@ final class ReplicaSet implements ReplicaFeed {
                 senders.put(
                         replica,
                         new ReplicaSender(
-                                new LineTo(replica.node()),
+                                links.lineTo(replica.node(), segment, known.epoch(), log),
                                 count -> quorum.durable(replica.node(), count),
                                 clock,
                                 failuresOf(segment.toString(), replica),
@@ -117,20 +113,12 @@ final class ReplicaSet implements ReplicaFeed {
     }
 
     private void sendCursor(Replica replica, CursorPosition place, AnswerCount answers) {
-        var request =
-                new Command.StoreCursor(
-                        segment.topic().name(),
-                        segment.number(),
-                        known.epoch(),
-                        place.segment(),
-                        place.offset());
+
         FailureLog log = cursorFailures.get(replica);
         cursorSentNanos.putIfAbsent(replica, clock.nanoTime());
         cursorRetry
                 .run(
-                        () ->
-                                ReplicaLinks.unlessRefused(
-                                        replica.node(), links.replicate(replica.node(), request)),
+                        () -> links.storeCursor(replica.node(), segment, known.epoch(), place),
                         () -> answers.isDone() || isClosed,
                         failure -> ReplicaLinks.refusalIn(failure).ifPresent(log::failed))
                 .whenComplete(
@@ -186,35 +174,5 @@ final class ReplicaSet implements ReplicaFeed {
                     sender.close();
                     links.outageQueue(replica.node()).forget(segment);
                 });
-    }
-
-    private final class LineTo implements ReplicaSender.Line {
-        private final int node;
-
-        LineTo(int node) {
-            this.node = node;
-        }
-
-        @Override
-        public CompletionStage<Reply> send(long offset, List<Buffer> entries) {
-            return links.replicate(
-                    node,
-                    new Command.Store(
-                            segment.topic().name(),
-                            segment.number(),
-                            known.epoch(),
-                            offset,
-                            entries));
-        }
-
-        @Override
-        public CompletionStage<List<Buffer>> read(long offset, int bytesMax) {
-            return log.raw(segment, offset, bytesMax).thenApply(TimedEntry::writeAll);
-        }
-
-        @Override
-        public boolean awaitNode(Runnable task) {
-            return links.outageQueue(node).await(segment, task);
-        }
     }
 }

@@ -23,9 +23,7 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.PinnedCommand;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -95,8 +93,7 @@ public final class Replication implements Replicas {
         var spares = new SpareCopies(metadata, links, liveNodes, stalls);
         this.damaged = new DamagedReplicas(self, metadata, store, copier, spares, stalls);
         this.decommission = new Decommission(self, metadata, spares);
-        links.answerHere(requests::answer);
-        links.fenceHere(requests::fenceOwn);
+        links.answerHere(requests);
     }
 
     SegmentCopier copier() {
@@ -179,10 +176,8 @@ public final class Replication implements Replicas {
 
     /** Asks the leader of an open segment to roll it over. */
     void askToRoll(StoredSegment segment, int leader) {
-        var roll =
-                new PinnedCommand(
-                        segment.topic().id(), 0, new Command.Roll(segment.topic().name()));
-        metadata.view().node(leader).ifPresent(node -> peers.ask(node, roll));
+        StoredTopic topic = segment.topic();
+        metadata.view().node(leader).ifPresent(node -> peers.roll(node, topic.name(), topic.id()));
     }
 
     /** Answers what other nodes ask about the replicas here. */

@@ -7,7 +7,6 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Stalls;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
@@ -52,7 +51,7 @@ final class SealQuorum {
     private final ReplicaLinks links;
     private final StoredSegment segment;
     private final long count;
-    private final Command.OnTopic request;
+    private final int source;
     private final Targets targets;
     private final Stalls.Work work;
     private final SegmentState state;
@@ -72,7 +71,7 @@ final class SealQuorum {
         this.links = links;
         this.segment = segment;
         this.count = count;
-        this.request = ReplicaLinks.copyRequest(segment, count, source);
+        this.source = source;
         this.targets = targets;
         this.work = work;
         this.state = state;
@@ -121,10 +120,9 @@ final class SealQuorum {
     }
 
     private void ask(Replica target) {
-        links.askUntil(
-                        target.node(),
-                        segment,
-                        request,
+        links.outageQueue(target.node())
+                .repeat(
+                        () -> links.copy(target.node(), segment, count, source),
                         this::isOver,
                         failure -> refused(target, failure))
                 .whenComplete(

@@ -5,7 +5,6 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.protocol.Reply;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -23,7 +22,7 @@ import java.util.Optional;
  * sufficient group. If no such group is left, the segment ends at the first entry that no replica
  * can read.
  */
-record SegmentRecovery(long count, Replica source, CursorPosition cursor) {
+public record SegmentRecovery(long count, Replica source, CursorPosition cursor) {
 
     /**
      * What one replica has, on disk; it takes nothing more from the leader.
@@ -31,7 +30,7 @@ record SegmentRecovery(long count, Replica source, CursorPosition cursor) {
      * @param damage the offsets that it knows to be unreadable; absent if its copy is not damaged
      * @param isCursorDamaged whether it may have confirmed a later cursor than it reports
      */
-    record Answer(
+    public record Answer(
             Replica replica,
             long count,
             boolean isSealed,
@@ -56,7 +55,7 @@ record SegmentRecovery(long count, Replica source, CursorPosition cursor) {
         }
 
         /** Returns the reply to FENCE, which {@link #of} reads on another node. */
-        Reply toReply() {
+        public JsonObject toJson() {
             JsonObject json =
                     new JsonObject()
                             .put("count", count)
@@ -67,7 +66,7 @@ record SegmentRecovery(long count, Replica source, CursorPosition cursor) {
             if (isCursorDamaged) {
                 json.put("isCursorDamaged", true);
             }
-            return new Reply.Json(json.encode());
+            return json;
         }
 
         static Answer of(Replica replica, String json) {

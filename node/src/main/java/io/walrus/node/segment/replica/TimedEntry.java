@@ -4,7 +4,6 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.StoredSegment;
-import io.walrus.protocol.Reply;
 import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -35,18 +34,18 @@ final class TimedEntry {
 
     private TimedEntry() {}
 
-    /** Returns {@link ReplicaStore#raw} as the reply to RAW. */
-    static CompletionStage<Reply> read(
+    /** Returns {@link ReplicaStore#raw} in this form. */
+    static CompletionStage<ReplicaRequests.Chunk> read(
             ReplicaStore store, StoredSegment held, long offset, int bytesMax) {
-        return store.raw(held, offset, bytesMax)
-                .thenApply(
-                        entries ->
-                                entries.isEmpty()
-                                        ? Reply.empty()
-                                        : new Reply.Batch(
-                                                held.number(),
-                                                entries.get(entries.size() - 1).offset() + 1,
-                                                entries.stream().map(TimedEntry::write).toList()));
+        return store.raw(held, offset, bytesMax).thenApply(TimedEntry::chunkOf);
+    }
+
+    private static ReplicaRequests.Chunk chunkOf(List<Entry> entries) {
+        return entries.isEmpty()
+                ? ReplicaRequests.Chunk.EMPTY
+                : new ReplicaRequests.Chunk(
+                        entries.stream().map(TimedEntry::write).toList(),
+                        entries.get(entries.size() - 1).offset() + 1);
     }
 
     static Buffer write(Entry entry) {

@@ -11,7 +11,6 @@ import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
-import io.walrus.protocol.Reply;
 import io.walrus.report.MetricsReport.Host;
 import io.walrus.report.ReportJson;
 import java.util.Map;
@@ -210,7 +209,7 @@ public final class NodeSurvey {
             } else if (asking.add(id)) {
                 long sentMillis = clock.monotonicMillis();
                 Stages.onSuccess(
-                        peers.metrics(node),
+                        peers.metricsJson(node),
                         reply -> {
                             asking.remove(id);
                             record(id, sentMillis, reply);
@@ -220,14 +219,13 @@ public final class NodeSurvey {
     }
 
     /** A slow reply does not show when the clock was read. An earlier release reports no clock. */
-    private void record(int node, long sentMillis, Reply reply) {
+    private void record(int node, long sentMillis, Optional<String> json) {
         long roundTripMillis = clock.monotonicMillis() - sentMillis;
-        if (!(reply instanceof Reply.Json json)
-                || roundTripMillis > ClusterClock.TOLERANCE_MILLIS) {
+        if (json.isEmpty() || roundTripMillis > ClusterClock.TOLERANCE_MILLIS) {
             others.remove(node);
             return;
         }
-        Host host = ReportJson.read(new JsonObject(json.text()), Host.class);
+        Host host = ReportJson.read(new JsonObject(json.get()), Host.class);
         if (host.clockMillis().isPresent()) {
             clock.record(
                     node,

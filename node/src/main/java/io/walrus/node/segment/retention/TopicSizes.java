@@ -3,19 +3,14 @@ package io.walrus.node.segment.retention;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.routing.peer.PeerLinks;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Stages;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.Reply;
 import io.walrus.report.ReportJson;
 import io.walrus.report.Usage;
 import java.util.ArrayList;
@@ -28,7 +23,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -184,18 +178,8 @@ public final class TopicSizes {
                         .distinct()
                         .sorted()
                         .flatMap(id -> view.node(id).stream())
-                        .map(node -> ask(node, topic))
+                        .map(node -> peers.sizes(node, topic.name(), topic.id()))
                         .toList());
-    }
-
-    private CompletionStage<JsonObject> ask(NodeMetadata node, TopicMetadata topic) {
-        return peers.askBriefly(
-                        node, new PinnedCommand(topic.id(), 0, new Command.Sizes(topic.name())))
-                .thenApply(
-                        reply ->
-                                new JsonObject(
-                                        reply instanceof Reply.Json json ? json.text() : "{}"))
-                .exceptionally(noAnswer -> new JsonObject());
     }
 
     /** A node of an earlier release also reports its partial copies, which are left out. */
@@ -218,15 +202,12 @@ public final class TopicSizes {
     }
 
     /** Answers another node: what is here. */
-    public void answer(TopicMetadata topic, Consumer<Reply> answer) {
-        store.sizes(topic, topic.segments())
-                .thenCompose(sizes -> store.onWorker(() -> write(topic, sizes)))
-                .whenComplete(
-                        (reply, failure) ->
-                                answer.accept(failure == null ? reply : Refusals.of(failure)));
+    public CompletionStage<JsonObject> answer(TopicMetadata topic) {
+        return store.sizes(topic, topic.segments())
+                .thenCompose(sizes -> store.onWorker(() -> write(topic, sizes)));
     }
 
-    private Reply write(TopicMetadata topic, Map<Integer, SegmentSize> sizes) {
+    private JsonObject write(TopicMetadata topic, Map<Integer, SegmentSize> sizes) {
         var json = new JsonObject();
         sizes.forEach(
                 (number, size) -> {
@@ -240,6 +221,6 @@ public final class TopicSizes {
                                     size.newestMillis());
                     json.put(number.toString(), ReportJson.write(measured));
                 });
-        return new Reply.Json(json.encode());
+        return json;
     }
 }

@@ -3,6 +3,7 @@ package io.walrus.node.operation.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.node.adapter.verb.GroupRequests;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -109,7 +110,8 @@ class DeposedCoordinatorTest {
         group.create("t");
         group.put("of the new topic");
 
-        var reply = group.groups.answer(own, topic, OneGroup.takeCommand(1), () -> true);
+        var reply =
+                GroupRequests.answer(group.groups, own, topic, OneGroup.takeCommand(1), () -> true);
 
         assertThat(reply.toCompletableFuture()).isCompletedExceptionally();
     }

@@ -12,6 +12,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.verb.GroupRequests;
 import io.walrus.node.operation.coordinator.StateLoader;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
@@ -107,7 +108,8 @@ class GroupLoadingTest {
         group.set(0);
         int records = group.segment(group.own(), 2).size();
 
-        group.groups.answer(stale, group.topic("t"), OneGroup.takeCommand(1), () -> true);
+        GroupRequests.answer(
+                group.groups, stale, group.topic("t"), OneGroup.takeCommand(1), () -> true);
         group.take(1);
 
         assertThat(group.segment(group.own(), 2)).hasSize(records);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.node.adapter.verb.GroupRequests;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -75,7 +76,8 @@ class GroupMemoryTest {
             String own = new GroupTopic(group.topic("t").id(), "g" + i).name();
             group.create(own);
             for (GroupCommand command : List.of(OneGroup.settings(1), OneGroup.takeCommand(1))) {
-                group.groups.answer(group.topic(own), group.topic("t"), command, () -> true);
+                GroupRequests.answer(
+                        group.groups, group.topic(own), group.topic("t"), command, () -> true);
             }
         }
 

@@ -195,7 +195,12 @@ class KeyOrderTest {
     /** Offers the next new entries, which have these keys; the offsets that the worker gets. */
     private List<Long> handOut(int entriesMax, int... keys) {
         var take = new GroupCommand.Take("t", "g", entriesMax, 1_000, 1_000_000, 0);
-        var handout = new Handout(state, take, false, 0);
+        var handout =
+                new Handout(
+                        state,
+                        new TakeOptions(
+                                take.maxEntries(), take.maxBytes(), take.holdMillis(), false),
+                        0);
         Buffer stored = new StoredRecord(0, 0, TopicRecord.of(Buffer.buffer("x"))).encode();
         long place = state.next();
         for (int key : keys) {

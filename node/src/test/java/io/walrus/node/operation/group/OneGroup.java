@@ -16,6 +16,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TrimPoint;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.adapter.verb.GroupRequests;
 import io.walrus.node.operation.append.AppendListener;
 import io.walrus.node.operation.append.AppendResult;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
@@ -355,7 +356,7 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
             return groups.redrive(own(), topic("t"))
                     .thenApply(count -> ReplyCodecs.REDRIVEN.encode((long) count));
         }
-        return groups.answer(own(), topic("t"), command, () -> true);
+        return GroupRequests.answer(groups, own(), topic("t"), command, () -> true);
     }
 
     /** A transaction's number is its producer's epoch. */

@@ -263,10 +263,14 @@ final class ManySegmentsTest {
 
     /** Queues that many recoveries, none of which gets an answer. */
     private Recoveries recoveriesOf(OpenStore open, int count) {
-        links.fenceHere(
-                (topic, fence) -> {
-                    fenced.add(fence.topic());
-                    return new CompletableFuture<>();
+        links.answerHere(
+                new SilentReplica() {
+                    @Override
+                    public CompletionStage<SegmentRecovery.Answer> fence(
+                            StoredSegment segment, long epoch) {
+                        fenced.add(segment.topic().name());
+                        return super.fence(segment, epoch);
+                    }
                 });
         var recoveries =
                 new Recoveries(
@@ -294,10 +298,11 @@ final class ManySegmentsTest {
                 .mapToObj(number -> new StoredTopic("t" + number, 1))
                 .map(
                         topic ->
-                                links.askUntil(
-                                                2,
-                                                topic.segment(1),
-                                                new Command.Copy(topic.name(), 1, 1, 1),
+                                links.outageQueue(2)
+                                        .repeat(
+                                                () ->
+                                                        links.copy(2, topic.segment(1), 1, 1)
+                                                                .thenApply(Reply.class::cast),
                                                 isOver::get,
                                                 failure -> {})
                                         .toCompletableFuture())

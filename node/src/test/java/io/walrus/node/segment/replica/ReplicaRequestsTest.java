@@ -16,13 +16,13 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.operation.read.EntryCollector;
 import io.walrus.node.operation.read.EntryForm;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Stalls;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -37,6 +37,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,6 +64,7 @@ final class ReplicaRequestsTest {
     private OpenStore open;
     private ReplicaStore replicas;
     private SegmentCopier copier;
+    private ReplicaLinks links;
     private ReplicaRequests requests;
     private StoredSegment segment;
 
@@ -83,7 +86,7 @@ final class ReplicaRequestsTest {
         ReplicaLinks.Sender unreachable =
                 (node, request) ->
                         CompletableFuture.failedStage(new IllegalStateException("unreachable"));
-        var links = new ReplicaLinks(SELF.nodeId(), metadata, scheduler, unreachable, unreachable);
+        links = new ReplicaLinks(SELF.nodeId(), metadata, scheduler, unreachable, unreachable);
         copier = new SegmentCopier(open.store(), links);
         requests = new ReplicaRequests(SELF, metadata, open.store(), copier, scheduler);
     }
@@ -256,11 +259,18 @@ final class ReplicaRequestsTest {
         metadata.apply(new MetadataCommand.DeleteTopic(TOPIC, deletedId));
         metadata.apply(new MetadataCommand.CreateTopic(TOPIC, new Placement(1, List.of(1, 2, 3))));
 
-        requests.answer(
-                new PinnedCommand(deletedId, 0, new Command.Copy(TOPIC, 1, 0, 1)), replies::add);
+        links.answerHere(requests);
+        record(
+                links.copy(SELF.nodeId(), new StoredTopic(TOPIC, deletedId).segment(1), 0, 1),
+                copied -> Reply.ok());
         finishNewestFirst();
 
-        assertThat(replies).containsExactly(Reply.Err.unknownTopic(TOPIC));
+        Reply.Err unknown = Reply.Err.unknownTopic(TOPIC);
+        assertThat(replies)
+                .containsExactly(
+                        new Reply.Err(
+                                unknown.code(),
+                                "node " + SELF.nodeId() + " answered: " + unknown.message()));
         assertThat(replicas.isSealed(StoredSegment.of(topic(), 1))).isFalse();
     }
 
@@ -283,11 +293,13 @@ final class ReplicaRequestsTest {
     }
 
     private void fence() {
-        requests.fence(topic(), new Command.Fence(TOPIC, 1, known().epoch()), replies::add);
+        record(
+                requests.fence(StoredTopic.of(topic()).segment(1), known().epoch()),
+                answer -> new Reply.Json(answer.toJson().encode()));
     }
 
     private Reply copy(long count) {
-        requests.copy(topic(), new Command.Copy(TOPIC, 1, count, 3), replies::add);
+        record(requests.copy(StoredTopic.of(topic()).segment(1), count, 3), copied -> Reply.ok());
         finishNewestFirst();
         return replies.get(replies.size() - 1);
     }
@@ -301,5 +313,9 @@ final class ReplicaRequestsTest {
     private JsonObject fenced() {
         assertThat(replies).hasSize(1);
         return new JsonObject(((Reply.Json) replies.get(0)).text());
+    }
+
+    private <T> void record(CompletionStage<T> result, Function<T, Reply> encoder) {
+        result.thenApply(encoder).exceptionally(Refusals::of).thenAccept(replies::add);
     }
 }

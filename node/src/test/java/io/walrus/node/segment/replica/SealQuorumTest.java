@@ -62,7 +62,14 @@ final class SealQuorumTest {
                         "events", new MetadataCommand.Placement(1, List.of(1, 2))));
         StoredSegment segment = StoredSegment.of(metadata.view().topic("events").orElseThrow(), 1);
         var links = new ReplicaLinks(1, metadata, scheduler, others, others);
-        links.answerHere((copy, answer) -> answer.accept(Reply.ok()));
+        links.answerHere(
+                new SilentReplica() {
+                    @Override
+                    public CompletionStage<Void> copy(
+                            StoredSegment copied, long count, int source) {
+                        return CompletableFuture.completedStage(null);
+                    }
+                });
         SealQuorum.Targets targets =
                 SealTargets.withSpares(
                         metadata::view,

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.protocol.Reply;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -45,13 +44,5 @@ public final class TransactionJson {
                             .formatted(type.getSimpleName(), malformed.getMessage()),
                     malformed);
         }
-    }
-
-    public static Reply toReply(Object value) {
-        return new Reply.Json(encode(value).toString());
-    }
-
-    public static <T> T fromReply(Reply reply, Class<T> type) {
-        return decode(Buffer.buffer(((Reply.Json) reply).text()), type);
     }
 }

@@ -1,0 +1,84 @@
+package io.walrus.node.adapter.verb;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.operation.group.GroupCoordinator;
+import io.walrus.node.operation.group.GroupSettings;
+import io.walrus.node.operation.group.Groups;
+import io.walrus.node.operation.group.TakeOptions;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Receipt;
+import io.walrus.protocol.Reply;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+
+/** Decodes a request for a group's coordinator on this node, and encodes the result. */
+public final class GroupRequests {
+
+    private GroupRequests() {}
+
+    /** Answers a request that changes a group, other than REDRIVE. */
+    public static CompletionStage<Reply> answer(
+            Groups groups,
+            TopicMetadata own,
+            TopicMetadata topic,
+            GroupCommand command,
+            BooleanSupplier isConnected) {
+        return groups.onCoordinator(own, topic, group -> answer(group, command, isConnected));
+    }
+
+    private static CompletionStage<Reply> answer(
+            GroupCoordinator group, GroupCommand command, BooleanSupplier isConnected) {
+        if (command instanceof GroupCommand.Take take) {
+            return taken(group.take(optionsOf(take, false), isConnected));
+        }
+        if (command instanceof GroupCommand.TakeRecords records) {
+            return taken(group.take(optionsOf(records.take(), true), isConnected));
+        }
+        if (command instanceof GroupCommand.GiveBack back) {
+            return group.giveBack(back.receipts(), back.delayMillis())
+                    .thenApply(GroupRequests::late);
+        }
+        if (command instanceof GroupCommand.Extend extend) {
+            return group.extend(extend.receipts(), extend.holdMillis())
+                    .thenApply(GroupRequests::late);
+        }
+        return change(group, command).thenApply(stored -> Reply.ok());
+    }
+
+    private static CompletionStage<?> change(GroupCoordinator group, GroupCommand command) {
+        if (command instanceof GroupCommand.Acknowledge ack) {
+            return group.acknowledge(ack.receipts());
+        }
+        if (command instanceof GroupCommand.AcknowledgeInTransaction ack) {
+            return group.reserve(ack.producer(), ack.receipts());
+        }
+        if (command instanceof GroupCommand.OfSettings set) {
+            GroupCommand.Set asked = set.settings();
+            return group.set(
+                    new GroupSettings(asked.maxDeliveries(), asked.deadLetters()),
+                    asked.segment(),
+                    asked.offset(),
+                    set instanceof GroupCommand.SetByKey);
+        }
+        if (command instanceof GroupCommand.Move move) {
+            return group.move(move.segment(), move.offset());
+        }
+        throw new IllegalArgumentException(command.verb() + " has a method of its own");
+    }
+
+    private static TakeOptions optionsOf(GroupCommand.Take take, boolean asRecords) {
+        return new TakeOptions(take.maxEntries(), take.maxBytes(), take.holdMillis(), asRecords);
+    }
+
+    private static CompletionStage<Reply> taken(CompletionStage<List<Buffer>> entries) {
+        return entries.thenApply(all -> all.isEmpty() ? Reply.empty() : new Reply.Entries(all));
+    }
+
+    private static Reply late(List<Receipt> late) {
+        return late.isEmpty()
+                ? Reply.ok()
+                : new Reply.Entries(late.stream().map(Receipt::write).toList());
+    }
+}

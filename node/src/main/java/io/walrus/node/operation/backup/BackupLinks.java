@@ -1,0 +1,115 @@
+package io.walrus.node.operation.backup;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.operation.read.PeerQuestion;
+import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Reply;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** The requests that backups and restores send to other nodes. */
+final class BackupLinks {
+
+    private final MetadataService metadata;
+    private final PeerLinks peers;
+
+    BackupLinks(MetadataService metadata, PeerLinks peers) {
+        this.metadata = metadata;
+        this.peers = peers;
+    }
+
+    static PeerQuestion<Optional<BackupReads.Dumped>> dump(
+            StoredSegment segment, long offset, int bytesMax) {
+        var dump =
+                new BackupCommand.Dump(segment.topic().name(), segment.number(), offset, bytesMax);
+        return new PeerQuestion<>(
+                segment.generation() == 0
+                        ? dump
+                        : new BackupCommand.DumpCompacted(dump, segment.generation()),
+                BackupLinks::dumpedIn,
+                Optional::isEmpty);
+    }
+
+    private static Optional<BackupReads.Dumped> dumpedIn(Reply reply) {
+        return reply instanceof Reply.Batch batch
+                ? Optional.of(new BackupReads.Dumped(batch.entries(), batch.nextOffset()))
+                : Optional.empty();
+    }
+
+    static PeerQuestion<String> digest(StoredSegment segment, long offset, long count) {
+        return new PeerQuestion<>(
+                new BackupCommand.Digest(
+                        segment.topic().name(),
+                        segment.number(),
+                        segment.generation(),
+                        offset,
+                        count),
+                reply -> jsonIn(reply).getString("sha256"),
+                digest -> true);
+    }
+
+    /**
+     * @param owner empty unless all nodes know owners
+     */
+    CompletionStage<?> pause(NodeMetadata node, StoredTopic topic, OptionalLong owner, int millis) {
+        var pause = new BackupCommand.Pause(topic.name(), millis);
+        Command.OnTopic request =
+                owner.isEmpty() ? pause : new BackupCommand.OwnedPause(pause, owner.getAsLong());
+        return peers.askBriefly(node, new PinnedCommand(topic.id(), 0, request));
+    }
+
+    CompletionStage<Void> checkEmpty(int node, Buffer step) {
+        return ask(node, new BackupCommand.Restore(step)).thenAccept(empty -> {});
+    }
+
+    CompletionStage<Restores.Loaded> load(int node, Restores.Piece piece) {
+        var load =
+                new BackupCommand.Load(
+                        piece.partition(),
+                        piece.topicId(),
+                        piece.replicas(),
+                        piece.segment(),
+                        piece.total(),
+                        piece.offset(),
+                        piece.entries());
+        long generation = piece.generation();
+        return ask(node, generation == 0 ? load : new BackupCommand.LoadCompacted(load, generation))
+                .thenApply(reply -> Restores.Loaded.in(jsonIn(reply)));
+    }
+
+    /** Applies the protocol's limits to a number of replicas in a backup. */
+    static int checkedReplicas(String topic, int replicas) {
+        return new Command.Replicas(topic, replicas).replicas();
+    }
+
+    private CompletionStage<Reply> ask(int node, Command request) {
+        Optional<NodeMetadata> member = metadata.view().node(node);
+        return member.isEmpty()
+                ? CompletableFuture.failedStage(
+                        Reason.CHANGED.refusal("it has left the cluster; try again"))
+                : peers.askNode(member.get(), request).thenApply(BackupLinks::unlessRefused);
+    }
+
+    private static Reply unlessRefused(Reply reply) {
+        if (reply instanceof Reply.Err err) {
+            throw new RefusedException(err);
+        }
+        return reply;
+    }
+
+    private static JsonObject jsonIn(Reply reply) {
+        return new JsonObject(((Reply.Json) reply).text());
+    }
+}
