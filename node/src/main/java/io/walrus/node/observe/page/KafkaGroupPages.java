@@ -6,7 +6,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.page.Listing.Page;
 import io.walrus.node.observe.page.TopicPages.PartitionName;
-import io.walrus.node.operation.kafkagroup.CommittedOffsets;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
@@ -114,7 +114,8 @@ public final class KafkaGroupPages {
      */
     public CompletionStage<Details> group(String name, Listing listing) {
         return groupsIn(
-                        CommittedOffsets.partition(view, CommittedOffsets.partitionOf(name))
+                        CoordinatorTopic.KAFKA_OFFSETS
+                                .partition(view, CoordinatorTopic.indexOf(name))
                                 .stream()
                                 .toList())
                 .thenCompose(

@@ -3,6 +3,7 @@ package io.walrus.node.observe.page;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.transaction.Participant;
 import io.walrus.node.operation.transaction.TransactionReport;
 import io.walrus.node.operation.transaction.Transactions;
@@ -95,7 +96,8 @@ public final class TransactionPages {
     }
 
     private CompletionStage<List<TransactionReport>> all() {
-        List<Integer> coordinators = IntStream.range(0, Transactions.COORDINATORS).boxed().toList();
+        List<Integer> coordinators =
+                IntStream.range(0, CoordinatorTopic.PARTITIONS).boxed().toList();
         return query.fromEach(
                         coordinators,
                         index ->
@@ -117,13 +119,13 @@ public final class TransactionPages {
     }
 
     private CompletionStage<List<TransactionReport>> withNumber(long number) {
-        return ask(Transactions.coordinatorOf(number), it -> it.describe(number));
+        return ask(CoordinatorTopic.indexOf(number), it -> it.describe(number));
     }
 
     /** Lists shorten anonymous ids, and the short form does not reveal the coordinator. */
     private CompletionStage<List<TransactionReport>> withId(String id) {
         if (!id.startsWith("_") || !id.endsWith("...")) {
-            return ask(Transactions.coordinatorOf(id), it -> it.describe(id));
+            return ask(CoordinatorTopic.indexOf(id), it -> it.describe(id));
         }
         return all().thenApply(
                         all -> all.stream().filter(one -> one.producer().id().equals(id)).toList())
@@ -134,7 +136,9 @@ public final class TransactionPages {
             int coordinator,
             Function<Transactions, CompletionStage<List<TransactionReport>>> call) {
         return query.fetchTransactions(
-                        Transactions.topicOf(coordinator), "some of the transactions", call)
+                        CoordinatorTopic.TRANSACTIONS.nameOf(coordinator),
+                        "some of the transactions",
+                        call)
                 .thenApply(reply -> reply.orElse(List.of()));
     }
 
@@ -169,7 +173,10 @@ public final class TransactionPages {
             Optional<List<TransactionList.Reader>> held) {
         boolean isUnfinished = one.number() != 0;
         Optional<TopicMetadata> store =
-                query.view().topic(Transactions.topicOf(Transactions.coordinatorOf(one.number())));
+                query.view()
+                        .topic(
+                                CoordinatorTopic.TRANSACTIONS.nameOf(
+                                        CoordinatorTopic.indexOf(one.number())));
         return new Transaction(
                 one.producer().id(),
                 one.state().name().toLowerCase(Locale.ROOT),

@@ -8,12 +8,11 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.coordinator.StateLog;
 import io.walrus.node.operation.coordinator.StateMachine;
 import io.walrus.node.operation.coordinator.StateMemory;
 import io.walrus.node.operation.coordinator.Terms;
-import io.walrus.node.operation.topic.NewTopic;
-import io.walrus.node.operation.topic.StateReplicas;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.routing.PeerCalls;
 import io.walrus.node.routing.Router;
@@ -87,12 +86,9 @@ public final class Delegations {
             long number,
             long offset,
             boolean releases) {
-        if (topic.kind() != TopicKind.CURSORS) {
-            return CompletableFuture.failedStage(
-                    new RefusedException(
-                            ErrorCode.BAD_REQUEST,
-                            "expected a partition of %s, got %s"
-                                    .formatted(TopicKind.CURSORS_TOPIC, topic.name())));
+        Optional<RefusedException> mismatch = CoordinatorTopic.CURSORS.mismatch(topic);
+        if (mismatch.isPresent()) {
+            return CompletableFuture.failedStage(mismatch.get());
         }
         CompletionStage<Void> current =
                 metadata.view().mayAppearLater(number)
@@ -113,13 +109,9 @@ public final class Delegations {
             return;
         }
         CompletionStage<Boolean> exists =
-                view.topic(TopicKind.CURSORS_TOPIC).isPresent()
+                CoordinatorTopic.CURSORS.existsIn(view)
                         ? CompletableFuture.completedStage(false)
-                        : plane.create(
-                                new NewTopic(
-                                        TopicKind.CURSORS_TOPIC,
-                                        Delegation.COORDINATORS.size(),
-                                        StateReplicas.ofShared(view, TopicKind.CURSORS_TOPIC)));
+                        : plane.create(CoordinatorTopic.CURSORS.newTopic(view));
         Stages.onSuccess(exists, isNew -> call(coordinatorFor(cursor), cursor, 0, 0, false));
     }
 

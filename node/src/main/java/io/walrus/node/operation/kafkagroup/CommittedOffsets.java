@@ -1,11 +1,13 @@
 package io.walrus.node.operation.kafkagroup;
 
+import static io.walrus.node.operation.coordinator.CoordinatorTopic.KAFKA_OFFSETS;
+
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.TopicName;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.coordinator.StateLog;
 import io.walrus.node.operation.coordinator.StateMachine;
 import io.walrus.node.operation.coordinator.StateMemory;
@@ -16,7 +18,6 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.protocol.Partition;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,9 +31,6 @@ import java.util.stream.Stream;
  * leads. Any thread may call; nothing blocks.
  */
 public final class CommittedOffsets implements Participants.Kind {
-
-    /** Part of the stored format, because it determines where a group's state is. */
-    public static final int PARTITIONS = 3;
 
     /** Each rollover interrupts the consumers, so terms are long. */
     private static final Terms.Limits LIMITS = new Terms.Limits(32 << 20, 1_000, 30_000);
@@ -57,24 +55,9 @@ public final class CommittedOffsets implements Participants.Kind {
         // The Kafka listener limits each partition, because it also holds the members.
         this.terms = runtime.newTerms(LIMITS, StateMemory.unlimited());
         this.reports = new KafkaGroupReports(metadata::view);
-        for (int index = 0; index < PARTITIONS; index++) {
-            terms.keepLoaded(nameOf(index), new Machine(index, ports, participants));
+        for (int index = 0; index < CoordinatorTopic.PARTITIONS; index++) {
+            terms.keepLoaded(KAFKA_OFFSETS.nameOf(index), new Machine(index, ports, participants));
         }
-    }
-
-    /** Returns the partition of the offsets topic that stores a group. */
-    public static int partitionOf(String group) {
-        return Math.floorMod(group.hashCode(), PARTITIONS);
-    }
-
-    /** Returns a partition of the offsets topic, if it exists. */
-    public static Optional<TopicMetadata> partition(ClusterMetadata view, int index) {
-        return view.topic(nameOf(index));
-    }
-
-    /** Returns the stored name of a partition of the offsets topic. */
-    public static String nameOf(int index) {
-        return TopicName.ofPartition(OffsetsTopic.NAME, index);
     }
 
     /** Reports each partition that this node coordinates, now and later, at least once. */
@@ -84,17 +67,24 @@ public final class CommittedOffsets implements Participants.Kind {
 
     /** Returns whether this node leads the open segment of a partition of the offsets topic. */
     public boolean isLedHere(int index) {
-        return partition(metadata.view(), index).filter(runtime::isLedHere).isPresent();
+        return KAFKA_OFFSETS
+                .partition(metadata.view(), index)
+                .filter(runtime::isLedHere)
+                .isPresent();
     }
 
     /** Returns whether this node leads a partition and holds its lease at this moment. */
     public boolean hasLease(int index) {
-        return partition(metadata.view(), index).filter(runtime::hasLease).isPresent();
+        return KAFKA_OFFSETS
+                .partition(metadata.view(), index)
+                .filter(runtime::hasLease)
+                .isPresent();
     }
 
     /** Returns the coordinator of a partition. Fails like {@link Terms#coordinator}. */
     public CompletionStage<StoredOffsets> stored(int index) {
-        return partition(metadata.view(), index)
+        return KAFKA_OFFSETS
+                .partition(metadata.view(), index)
                 .map(own -> terms.coordinator(own, new Machine(index, ports, participants)))
                 .orElseGet(() -> CompletableFuture.failedStage(unknownTopic()));
     }
@@ -165,9 +155,9 @@ public final class CommittedOffsets implements Participants.Kind {
     }
 
     private Stream<StoredOffsets> loaded() {
-        return IntStream.range(0, PARTITIONS)
+        return IntStream.range(0, CoordinatorTopic.PARTITIONS)
                 .boxed()
-                .flatMap(index -> terms.loaded(nameOf(index)).stream());
+                .flatMap(index -> terms.loaded(KAFKA_OFFSETS.nameOf(index)).stream());
     }
 
     private record Machine(int index, StoredOffsets.KafkaPorts ports, Participants participants)
@@ -175,7 +165,7 @@ public final class CommittedOffsets implements Participants.Kind {
 
         @Override
         public String owner() {
-            return "the Kafka groups in " + nameOf(index);
+            return "the Kafka groups in " + KAFKA_OFFSETS.nameOf(index);
         }
 
         @Override

@@ -1,9 +1,8 @@
 package io.walrus.node.operation.routed;
 
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.OffsetsTopic;
-import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.CommittedOffset;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
@@ -110,17 +109,18 @@ public final class RoutedKafkaGroups {
     private <V> void gather(
             Call<Map<String, V>> call, IntFunction<CompletionStage<Map<String, V>>> here) {
         long part = call.groupId();
-        if (part > CommittedOffsets.PARTITIONS) {
+        if (part > CoordinatorTopic.PARTITIONS) {
             call.refuse(
                     new RefusedException(
                             ErrorCode.BAD_REQUEST,
                             "expected a group id of at most %d with %s, got %d; use 0"
                                     .formatted(
-                                            CommittedOffsets.PARTITIONS,
+                                            CoordinatorTopic.PARTITIONS,
                                             call.request().verb(),
                                             part)));
         } else if (part > 0) {
-            CommittedOffsets.partition(metadata.view(), (int) part - 1)
+            CoordinatorTopic.KAFKA_OFFSETS
+                    .partition(metadata.view(), (int) part - 1)
                     .ifPresentOrElse(
                             own -> onCoordinator(own, call, here),
                             () -> call.refuse(CommittedOffsets.unknownTopic()));
@@ -144,25 +144,20 @@ public final class RoutedKafkaGroups {
 
     private <T> void onCoordinator(
             TopicMetadata own, Call<T> call, IntFunction<CompletionStage<T>> here) {
-        if (own.kind() != TopicKind.KAFKA_OFFSETS) {
-            call.refuse(
-                    new RefusedException(
-                            ErrorCode.BAD_REQUEST,
-                            "expected a partition of %s, got %s"
-                                    .formatted(OffsetsTopic.NAME, own.name())));
-            return;
-        }
-        call.onLeader(own, () -> here.apply(own.partition()));
+        CoordinatorTopic.KAFKA_OFFSETS
+                .mismatch(own)
+                .ifPresentOrElse(
+                        call::refuse, () -> call.onLeader(own, () -> here.apply(own.partition())));
     }
 
     private boolean hasOffsetsTopic() {
-        return CommittedOffsets.partition(metadata.view(), 0).isPresent();
+        return CoordinatorTopic.KAFKA_OFFSETS.existsIn(metadata.view());
     }
 
     /** Fails if any coordinator does, since retention relies on a complete answer. */
     private static <V> void askAll(Call<Map<String, V>> call) {
         var parts = new ArrayList<CompletionStage<Map<String, V>>>();
-        for (int part = 1; part <= CommittedOffsets.PARTITIONS; part++) {
+        for (int part = 1; part <= CoordinatorTopic.PARTITIONS; part++) {
             parts.add(call.withGroupId(part));
         }
         call.finishWith(Stages.all(parts).thenApply(RoutedKafkaGroups::merge));

@@ -62,11 +62,6 @@ public final class Transactions implements Participants.Coordinators {
                         clockMillis);
     }
 
-    /** Returns the coordinator of the transaction with a number. */
-    public static int coordinatorOf(long number) {
-        return Math.floorMod(number, CoordinatorTopic.PARTITIONS);
-    }
-
     /**
      * Creates the internal topic if necessary. Fails with {@code UNSUPPORTED} before the upgrade.
      */
@@ -295,15 +290,5 @@ public final class Transactions implements Participants.Coordinators {
                         Refusals.from(failure).code() == ErrorCode.NO_TOPIC
                                 ? CompletableFuture.completedStage(fallback.get())
                                 : CompletableFuture.failedStage(failure));
-    }
-
-    public static final int COORDINATORS = CoordinatorTopic.PARTITIONS;
-
-    public static int coordinatorOf(String id) {
-        return CoordinatorTopic.indexOf(id);
-    }
-
-    public static String topicOf(int coordinator) {
-        return CoordinatorTopic.TRANSACTIONS.nameOf(coordinator);
     }
 }
