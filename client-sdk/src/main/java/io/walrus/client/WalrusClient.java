@@ -10,20 +10,28 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
+import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.protocol.SetAsideRequest;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.TransactionCommand;
+import io.walrus.protocol.UsageCommand;
+import io.walrus.report.Consequences;
+import io.walrus.report.EntryCount;
 import io.walrus.report.Excess;
 import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.MissingSegments;
+import io.walrus.report.PartitionStatus;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ServerReport;
 import io.walrus.report.SetAsideList;
 import io.walrus.report.TopicState;
+import io.walrus.report.TransactionList;
+import io.walrus.report.Usage;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -554,6 +562,35 @@ public interface WalrusClient {
     /** Returns the same as {@link #state}, as a record. */
     default Future<TopicState> topicState(String topic) {
         return state(topic).map(json -> ReportJson.read(json, TopicState.class));
+    }
+
+    /** Returns the size of one replica of a partition, with and without compression. */
+    default Future<Usage> usage(String topic) {
+        return report(new UsageCommand(topic), Usage.class);
+    }
+
+    /**
+     * Counts a partition's entries among the topic offsets {@code [from, to)}, without the holes.
+     */
+    default Future<EntryCount> entryCount(String topic, long from, long to) {
+        return report(new RecordCommand.Count(topic, from, to), EntryCount.class);
+    }
+
+    /**
+     * Reports what a change would do, without making it. {@link PreviewCommand} lists the kinds.
+     */
+    default Future<Consequences> preview(Command.OnTopic change) {
+        return report(new PreviewCommand(change.topic(), List.of(change)), Consequences.class);
+    }
+
+    /** Returns a partition's last stable offset and its open transactions. */
+    default Future<PartitionStatus> partitionStatus(String topic) {
+        return report(new TransactionCommand.Status(topic), PartitionStatus.class);
+    }
+
+    /** Lists the cluster's unfinished transactions, oldest first. */
+    default Future<TransactionList> transactionList() {
+        return report(new TransactionCommand.ListAll(), TransactionList.class);
     }
 
     /** Returns the state of the cluster, as seen by the node that handles the request. */

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.walrus.client.WalrusClient;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Retention;
 import io.walrus.report.Excess;
 import io.walrus.report.GroupReport;
@@ -32,6 +33,13 @@ final class ClientTopicReportsTest {
             TopicState state = await(client.topicState("t"));
             assertThat(state.sealedSegments()).isEqualTo(Map.of(1, 2L));
             assertThat(state.openSegmentEntries()).hasValue(1);
+
+            assertThat(await(client.usage("t")).segments()).containsOnlyKeys(1, 2);
+            assertThat(await(client.entryCount("t", 1, 9)).entries()).isEqualTo(2);
+            assertThat(await(client.partitionStatus("t")).stable()).isEqualTo(3);
+            assertThat(await(client.transactionList()).transactions()).isEmpty();
+            assertThat(await(client.preview(new RecordCommand.Trim("t", 1))).counts().entries())
+                    .isOne();
 
             Excess excess = await(client.retentionExcess("t", new Retention(0, 0, 1, false)));
             assertThat(excess.entries()).isEqualTo(2);

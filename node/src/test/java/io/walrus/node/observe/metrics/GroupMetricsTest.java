@@ -70,7 +70,11 @@ class GroupMetricsTest {
     }
 
     private static Map<String, Object> report(NodeFixture node) throws IOException {
-        return new JsonArray(get(node, "/api/v1/groups")).getJsonObject(0).getMap();
+        var row = new JsonArray(get(node, "/api/v1/groups")).getJsonObject(0).getMap();
+        assertThat(String.join(" ", row.keySet()))
+                .isEqualTo(
+                        "topic group waiting blocked delayed taken overdue redelivered deadLetters missed oldestMillis segment offset maxDeliveries deadLetterTopic byKey lastTakeMillis lastAckMillis");
+        return row;
     }
 
     private static double gauge(String page, String name) {
