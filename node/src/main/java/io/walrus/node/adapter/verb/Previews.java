@@ -136,7 +136,13 @@ public final class Previews implements VerbTable.Feature {
             GroupReport group,
             GroupCommand.Set set) {
         List<EndedGuarantee> ended =
-                EndedGuarantee.ofGroup(group.maxDeliveries(), group.deadLetterTopic(), set);
+                EndedGuarantee.ofGroup(
+                        set.topic(),
+                        set.group(),
+                        group.maxDeliveries(),
+                        set.maxDeliveries(),
+                        group.deadLetterTopic(),
+                        set.deadLetters());
         return result(
                 view,
                 partition,

@@ -14,6 +14,7 @@ import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
@@ -247,7 +248,10 @@ public final class RaftMembershipChanges implements MembershipChanges {
 
     @Override
     public CompletionStage<Reply> upgrade(int level) {
-        return ours(Upgrades.upgrade(metadata, level));
+        return ours(
+                Upgrades.upgrade(metadata, level)
+                        .thenApply(done -> Reply.ok())
+                        .exceptionally(Refusals::of));
     }
 
     @Override

@@ -8,7 +8,6 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicName;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.retention.RetentionPlan;
-import io.walrus.protocol.GroupCommand;
 import io.walrus.report.Consequences;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
@@ -234,16 +233,21 @@ public record EndedGuarantee(Kind kind, String message) {
 
     /** Returns what ends when a group with this delivery limit and dead-letter topic is changed. */
     public static List<EndedGuarantee> ofGroup(
-            int deliveriesMax, String deadLetters, GroupCommand.Set next) {
+            String topic,
+            String name,
+            int deliveriesMax,
+            int nextDeliveriesMax,
+            String deadLetters,
+            String nextDeadLetters) {
         var ended = new ArrayList<EndedGuarantee>();
-        String group = "group %s of %s".formatted(next.group(), TopicName.topicOf(next.topic()));
-        if (isStricter(deliveriesMax, next.maxDeliveries())) {
+        String group = "group %s of %s".formatted(name, TopicName.topicOf(topic));
+        if (isStricter(deliveriesMax, nextDeliveriesMax)) {
             ended.add(
                     Kind.DELIVERIES.ends(
                             "%s will lower its delivery limit to %d, so unfinished entries that have reached it will become dead letters"
-                                    .formatted(group, next.maxDeliveries())));
+                                    .formatted(group, nextDeliveriesMax)));
         }
-        if (!deadLetters.equals(next.deadLetters())) {
+        if (!deadLetters.equals(nextDeadLetters)) {
             ended.add(
                     Kind.DEAD_LETTERS.ends(
                             "%s will no longer redrive the dead letters in %s"

@@ -43,27 +43,24 @@ public final class Upgrades {
         return new Guarded(unguarded(metadata));
     }
 
-    /** Answers UPGRADE. A cluster that is at that level or above stays where it is. */
-    public static CompletionStage<Reply> upgrade(MetadataService metadata, int level) {
+    /**
+     * Raises the level for an operator. A cluster that is at that level or above stays where it is.
+     */
+    public static CompletionStage<Void> upgrade(MetadataService metadata, int level) {
         int before = metadata.view().featureLevel();
         if (level <= before) {
-            return CompletableFuture.completedStage(Reply.ok());
+            return CompletableFuture.completedStage(null);
         }
         if (level < FeatureLevel.SIZES || level > FeatureLevel.NEWEST) {
-            return CompletableFuture.completedStage(
+            return Refusals.failed(
                     new Reply.Err(
                             ErrorCode.BAD_REQUEST,
                             "expected a feature level from %d to %d, got %d; 'walrus cluster upgrade --dry-run' lists the levels"
                                     .formatted(FeatureLevel.SIZES, FeatureLevel.NEWEST, level)));
         }
-        return raise(metadata, new UseFeatureLevel(level), "an operator has upgraded it")
-                .thenApply(
-                        outcome ->
-                                outcome.isApplied()
-                                        ? Reply.ok()
-                                        : Refusals.ofNewFeature(
-                                                outcome,
-                                                "it is safe to run 'walrus cluster upgrade' again"));
+        return Refusals.appliedNewFeature(
+                raise(metadata, new UseFeatureLevel(level), "an operator has upgraded it"),
+                "it is safe to run 'walrus cluster upgrade' again");
     }
 
     /**

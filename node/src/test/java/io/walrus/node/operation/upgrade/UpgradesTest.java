@@ -12,8 +12,8 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.RestoreCommand;
 import io.walrus.metadata.ViewChange;
+import io.walrus.node.segment.Refusals;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -67,17 +67,16 @@ class UpgradesTest {
 
     @Test
     void operatorRaisesTheLevelToTheNewestAndNeverLowersIt() {
-        CompletionStage<Reply> upgraded = Upgrades.upgrade(guarded, FeatureLevel.NEWEST);
+        CompletionStage<Void> upgraded = Upgrades.upgrade(guarded, FeatureLevel.NEWEST);
         metadata.apply();
-        assertThat(upgraded).isCompletedWithValue(Reply.ok());
+        assertThat(upgraded).isCompleted();
         assertThat(guarded.view().featureLevel()).isEqualTo(FeatureLevel.NEWEST);
 
-        assertThat(Upgrades.upgrade(guarded, 2)).isCompletedWithValue(Reply.ok());
-        assertThat(Upgrades.upgrade(guarded, FeatureLevel.NEWEST + 1))
-                .isCompletedWithValueMatching(
-                        reply ->
-                                reply instanceof Reply.Err err
-                                        && err.code() == ErrorCode.BAD_REQUEST);
+        assertThat(Upgrades.upgrade(guarded, 2)).isCompleted();
+        assertThat(
+                        Upgrades.upgrade(guarded, FeatureLevel.NEWEST + 1)
+                                .handle((done, failure) -> Refusals.from(failure).code()))
+                .isCompletedWithValue(ErrorCode.BAD_REQUEST);
         assertThat(metadata.proposals).isOne();
     }
 
