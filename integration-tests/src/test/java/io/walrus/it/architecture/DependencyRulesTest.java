@@ -9,6 +9,8 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Set;
@@ -26,6 +28,16 @@ class DependencyRulesTest {
 
     /** Package → the other packages that it may import. */
     private static final Map<String, Set<String>> ALLOWED = ModuleMap.dependencies();
+
+    /** These check requests, or send or answer the verbs about a node. Do not add to them. */
+    private static final Set<String> OTHER_USERS_OF_THE_WIRE =
+            Set.of(
+                    "AccessGate",
+                    "MembershipChanges",
+                    "RaftMembershipChanges",
+                    "HealthCheck",
+                    "NodeLoad",
+                    "TransactionPages");
 
     @Test
     void packagesImportOnlyWhatTheMapAllows() {
@@ -102,6 +114,30 @@ class DependencyRulesTest {
     @Test
     void onlyOnePackageUsesTheRaftLibrary() {
         importsOf("com.alipay..").outside("io.walrus.metadata.raft..").check(CLASSES);
+    }
+
+    /** Routing forwards commands, and the commands of the node's jar are clients. */
+    @Test
+    void onlyAdaptersAndPeerLinksKnowTheWire() {
+        var found = new TreeSet<String>();
+        for (JavaClass from : CLASSES) {
+            String name = from.getName().replaceFirst("\\$.*", "");
+            if (name.matches("io.walrus.node.(?!adapter|routing|command).*")
+                    && from.getDirectDependenciesFromSelf().stream()
+                            .anyMatch(dependency -> isWire(dependency.getTargetClass()))) {
+                found.add(name.substring(name.lastIndexOf('.') + 1));
+            }
+        }
+        found.removeIf(name -> name.matches("Peer.*|.*Links|.*Codecs?|(Replica|Bulk)Sender"));
+        assertThat(found)
+                .as("classes that use a command or a successful reply")
+                .containsExactlyInAnyOrderElementsOf(OTHER_USERS_OF_THE_WIRE);
+    }
+
+    /** An error reply is also the value inside a typed refusal. */
+    private static boolean isWire(JavaClass type) {
+        return type.isAssignableTo(Command.class)
+                || (type.isAssignableTo(Reply.class) && !type.isEquivalentTo(Reply.Err.class));
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.walrus.node.plane;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.protocol.PlacedRead;
 import java.util.List;
 
 /**
@@ -25,15 +24,5 @@ public record RecordPage(List<Entry> entries, CursorPosition next, long missed) 
     /**
      * A page as it is read, and as READX sends it: each record follows its offset in one buffer.
      */
-    public record Placed(List<Buffer> entries, CursorPosition next, long missed) {
-
-        /** Wraps the entries without copying them. */
-        public RecordPage page() {
-            return new RecordPage(entries.stream().map(Placed::entryIn).toList(), next, missed);
-        }
-
-        private static Entry entryIn(Buffer placed) {
-            return new Entry(PlacedRead.offsetOf(placed), PlacedRead.recordOf(placed));
-        }
-    }
+    public record Placed(List<Buffer> entries, CursorPosition next, long missed) {}
 }

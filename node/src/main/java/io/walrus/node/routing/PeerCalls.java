@@ -61,6 +61,18 @@ public final class PeerCalls {
                 new ReplyCodec<>(PeerCalls::replyOf, reply -> pageIn(reply, from)));
     }
 
+    /** Wraps the entries without copying them. */
+    public static RecordPage pageOf(RecordPage.Placed read) {
+        return new RecordPage(
+                read.entries().stream().map(PeerCalls::entryIn).toList(),
+                read.next(),
+                read.missed());
+    }
+
+    private static RecordPage.Entry entryIn(Buffer placed) {
+        return new RecordPage.Entry(PlacedRead.offsetOf(placed), PlacedRead.recordOf(placed));
+    }
+
     public static PlacedRead limited(PlacedRead read, int bytes) {
         return new PlacedRead(read.topic(), read.segment(), read.offset(), bytes);
     }

@@ -113,7 +113,7 @@ public final class RoutedDataPlane implements DataPlane {
                         remote.codec(),
                         PeerCalls.READ_SIZE,
                         (topic, call) -> local().reads.page(topic, from, call));
-        return router.call(remote, route, isWanted).thenApply(RecordPage.Placed::page);
+        return router.call(remote, route, isWanted).thenApply(PeerCalls::pageOf);
     }
 
     @Override
