@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
-/** The clocks and timers of one node. Thread-safe. */
+/** The clocks and timers of one node's data plane. Thread-safe. */
 public interface Scheduler {
 
     /** A monotonic clock. */

@@ -33,10 +33,6 @@ import java.util.function.Function;
  * The requests that one page of the console sends to the cluster. They share a deadline, so a node
  * that is down delays the page only once. A request that fails is recorded as a problem, and the
  * page shows whatever else was fetched. Any thread may call.
- *
- * <p>A page adds up at most 5,000 partitions, divided equally among its rows. A topic with more
- * than 200 partitions may therefore have a lower bound in a full list, and an exact count on its
- * own page.
  */
 public final class ClusterQuery {
 
