@@ -91,8 +91,8 @@ final class ClusterApiTest {
                             assertThat(cluster.get("/metrics").body())
                                     .contains(
                                             "walrus_health{node=\"1\"} 1.0",
-                                            "walrus_feature_level{node=\"1\"} 9.0",
-                                            "walrus_feature_level_possible{node=\"1\"} 9.0");
+                                            "walrus_feature_level{node=\"1\"} 10.0",
+                                            "walrus_feature_level_possible{node=\"1\"} 10.0");
                         });
     }
 
