@@ -62,7 +62,7 @@
           <updatePomFile>true</updatePomFile>
           <pomElements>
             <properties>remove</properties>
-            <dependencyManagement>interpolate</dependencyManagement>
+            <dependencyManagement>extended_interpolate</dependencyManagement>
           </pomElements>
         </configuration>
       </plugin>
