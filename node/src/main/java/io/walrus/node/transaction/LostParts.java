@@ -45,6 +45,13 @@ final class LostParts {
             if (isReplaced(view, transaction, one)) {
                 return Optional.of(one.topic() + " was deleted, and restored or created again");
             }
+        }
+        return findInSegments(view, transaction);
+    }
+
+    /** Like {@link #find}, but ignores replaced topics. */
+    static Optional<String> findInSegments(ClusterMetadata view, Unfinished transaction) {
+        for (Participant one : transaction.participants.values()) {
             for (SegmentMetadata segment : segmentsSinceJoin(view, transaction, one)) {
                 if (segment.loss() != Loss.NONE || segment.isMissing(view)) {
                     return Optional.of(

@@ -297,13 +297,17 @@ final class TransactionCoordinator implements Coordinator {
         return nextMillis;
     }
 
-    /** This does not wait for a commit, because the lost segment may be removed by then. */
+    /**
+     * This does not wait for a commit, because the lost segment may be removed by then. A restored
+     * topic does wait for it, so that its producers can abort without being fenced.
+     */
     private synchronized void checkLosses() {
         ClusterMetadata now = view.get();
         if (now.version() != checkedVersion) {
             checkedVersion = now.version();
             state.unfinished().stream()
                     .filter(one -> one.state == State.OPEN)
+                    .filter(one -> LostParts.findInSegments(now, one).isPresent())
                     .forEach(this::abortIfPartIsLost);
             repeatCommits(one -> LostParts.mayLackMarker(now, one));
         }
