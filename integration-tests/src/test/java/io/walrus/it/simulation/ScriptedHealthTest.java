@@ -340,10 +340,12 @@ final class ScriptedHealthTest {
                 5,
                 script -> {
                     Node node = script.cluster.serving().get(0);
+                    script.clients.insist(new Command.Factor(1));
                     node.plane().dataPlane().create(new NewTopic(OffsetsTopic.NAME, 3, 1));
                     time.runFor(2_000);
 
                     loseStateOf(script, OffsetsTopic.NAME, "committed offsets");
+                    script.clients.insist(new Command.Factor(3));
                     script.clients.insist(new Command.Delete(OffsetsTopic.NAME));
                 });
     }

@@ -30,6 +30,7 @@ final class ScriptedLossScopeTest {
                 script -> {
                     script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     var faults = new LossFaults(script.clients);
+                    script.clients.insist(new Command.Factor(1));
                     script.cluster
                             .serving()
                             .get(0)
