@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A producer's bytes must not control the terminal of whoever reads them. */
+/** A producer's bytes must not control a reader's terminal. */
 class TerminalOutputTest {
 
     @RegisterExtension static final WalrusExtension WALRUS = WalrusExtension.nodes(1);
