@@ -36,6 +36,9 @@ final class KafkaCommits {
     /** Whether the offset has been read since the last error, which may have been a failover. */
     private boolean isVerified;
 
+    /** Whether the last commit found no group. */
+    private boolean isGroupMissing;
+
     private Optional<KafkaMember> member = Optional.empty();
     private LongConsumer onAssigned = offset -> {};
 
@@ -98,6 +101,20 @@ final class KafkaCommits {
         OffsetCommitRequestData request = requestFor(commit);
         identity.ifPresent(own -> own.sign(request));
         return atCoordinator(link -> send(link, request).map(code -> committed(commit, code)));
+    }
+
+    /**
+     * Like {@link #commit}, for a caller that makes no more steps. If a power cut has erased the
+     * unsynced group, only a heartbeat tells its member to join again.
+     */
+    Future<Boolean> commitAtEnd(long offset) {
+        if (isGroupMissing
+                && partition.records.clients.cluster.setup.mayLoseWrites()
+                && member.flatMap(KafkaMember::identity).isPresent()) {
+            isGroupMissing = false;
+            return atCoordinator(member.get()::heartbeat).map(false);
+        }
+        return commit(offset);
     }
 
     private Future<Boolean> join(KafkaMember joining) {
@@ -166,6 +183,7 @@ final class KafkaCommits {
 
     private boolean committed(Commit commit, Optional<Short> errorCode) {
         member.ifPresent(joined -> errorCode.ifPresent(joined::accepts));
+        isGroupMissing = errorCode.equals(Optional.of(Errors.GROUP_ID_NOT_FOUND.code()));
         boolean isStored = errorCode.equals(Optional.of(Errors.NONE.code()));
         if (isStored) {
             current = commit;

@@ -285,7 +285,7 @@ final class KafkaReader {
                         : partition.reportedEnd();
         insist("reach the end", () -> poll().map(polled -> isAtEnd && position >= reportedEnd));
         insist("read its committed offset", commits::verify);
-        insist("commit", () -> commits.commit(position));
+        insist("commit", () -> commits.commitAtEnd(position));
         leader.ifPresent(KafkaLink::close);
     }
 
