@@ -23,7 +23,7 @@ final class ClassArchiveTraining {
     /** The code that a command reaches only once it connects. */
     private static final Pattern NETWORK_CLASSES =
             Pattern.compile(
-                    "(io/walrus/(cli(/\\w+)?|client|protocol|report|text)|io/vertx/core/(net|net/impl|net/impl/tcp|buffer/impl|json|json/jackson|impl/future|internal/concurrent)"
+                    "(io/walrus/(cli(/\\w+)?|client|internal|protocol|report|text)|io/vertx/core/(net|net/impl|net/impl/tcp|buffer/impl|json|json/jackson|impl/future|internal/concurrent)"
                             + "|io/netty/(bootstrap|buffer|resolver|channel|channel/nio|channel/socket|channel/socket/nio|channel/group|util|util/concurrent))/[\\w$]+\\.class");
 
     private ClassArchiveTraining() {}

@@ -83,6 +83,11 @@ public final class Router {
         this.failing = new FailingRequests(clock::nanoTime, rpcNanos);
     }
 
+    /** A node has only one, because two could run each other's callbacks under their locks. */
+    public TopicLookup lookup() {
+        return lookup;
+    }
+
     public FailingRequests failing() {
         return failing;
     }

@@ -382,7 +382,7 @@ public final class DataPlaneWiring {
                         new NamedCursors(metadata, bounds, delegations),
                         sizes,
                         new RoutedRemovals(router, metadata, changes, retention, offsets),
-                        new RoutedGroups(metadata, changes, groups, bounds),
+                        new RoutedGroups(metadata, changes, groups, bounds, router.lookup()),
                         new RoutedKafkaGroups(metadata, committedOffsets));
         NamedCursors named = operations.named();
         this.waits = new WaitHandlers(metadata, longPolls, watches);

@@ -41,12 +41,16 @@ public final class RoutedGroups {
     private final TopicLookup lookup;
 
     public RoutedGroups(
-            MetadataService metadata, TopicChanges changes, Groups groups, CursorBounds bounds) {
+            MetadataService metadata,
+            TopicChanges changes,
+            Groups groups,
+            CursorBounds bounds,
+            TopicLookup lookup) {
         this.metadata = metadata;
         this.changes = changes;
         this.groups = groups;
         this.bounds = bounds;
-        this.lookup = new TopicLookup(metadata);
+        this.lookup = lookup;
     }
 
     /** Runs on the coordinator, and is given the topic of the group's state. */
