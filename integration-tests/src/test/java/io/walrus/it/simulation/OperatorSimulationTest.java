@@ -31,7 +31,7 @@ final class OperatorSimulationTest {
      * These few reach every {@link Situation}. If a change to the nodes ends that, spare seeds
      * follow.
      */
-    private static final List<Integer> SAMPLE = List.of(3, 13, 15);
+    private static final List<Integer> SAMPLE = List.of(3, 13, 14, 15);
 
     private static final int SPARE_SEEDS = 20;
     private static final int SEEDS =

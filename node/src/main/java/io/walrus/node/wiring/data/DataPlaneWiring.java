@@ -40,6 +40,7 @@ import io.walrus.node.replica.SegmentPacker;
 import io.walrus.node.replica.UnreplicatedSegments;
 import io.walrus.node.retention.NodeSurvey;
 import io.walrus.node.retention.Readers;
+import io.walrus.node.retention.RecentSkips;
 import io.walrus.node.retention.RetentionMonitor;
 import io.walrus.node.retention.SegmentRemoval;
 import io.walrus.node.retention.TopicSizes;
@@ -253,12 +254,13 @@ public final class DataPlaneWiring {
 
         var sizes = new TopicSizes(self, metadata, store, peers);
         var positions = new ReaderPositions(dataPlane, metadata);
+        var skips = new RecentSkips(topicReads, scheduler);
         var readers =
                 new Readers(
                         cursors::position,
                         positions::ofGroups,
                         positions::ofKafkaGroups,
-                        topicReads::skipHoles);
+                        skips::skipHoles);
         this.survey =
                 new NodeSurvey(
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
@@ -304,7 +306,7 @@ public final class DataPlaneWiring {
                                         positions::ofSharedCursor,
                                         positions::ofGroups,
                                         positions::ofKafkaGroups,
-                                        topicReads::skipHoles),
+                                        skips::skipHoles),
                                 positions::placesInUse,
                                 appends::checkpointProducers,
                                 load,
