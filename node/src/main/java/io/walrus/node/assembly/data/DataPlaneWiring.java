@@ -83,6 +83,7 @@ import io.walrus.node.segment.replica.SegmentPacker;
 import io.walrus.node.segment.replica.UnreplicatedSegments;
 import io.walrus.node.segment.retention.NodeSurvey;
 import io.walrus.node.segment.retention.Readers;
+import io.walrus.node.segment.retention.RecentSkips;
 import io.walrus.node.segment.retention.RetentionMonitor;
 import io.walrus.node.segment.retention.SegmentRemoval;
 import io.walrus.node.segment.retention.TopicSizes;
@@ -285,12 +286,13 @@ public final class DataPlaneWiring {
 
         var sizes = new TopicSizes(self, metadata, store, peers);
         var positions = new ReaderPositions(dataPlane, metadata);
+        var skips = new RecentSkips(topicReads, scheduler);
         var readers =
                 new Readers(
                         cursors::position,
                         positions::ofGroups,
                         positions::ofKafkaGroups,
-                        topicReads::skipHoles);
+                        skips::skipHoles);
         this.survey =
                 new NodeSurvey(
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
@@ -336,7 +338,7 @@ public final class DataPlaneWiring {
                                         positions::ofSharedCursor,
                                         positions::ofGroups,
                                         positions::ofKafkaGroups,
-                                        topicReads::skipHoles),
+                                        skips::skipHoles),
                                 positions::placesInUse,
                                 appends::checkpointProducers,
                                 load,
