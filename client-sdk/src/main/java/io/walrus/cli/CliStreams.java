@@ -3,11 +3,13 @@ package io.walrus.cli;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
@@ -110,14 +112,14 @@ public record CliStreams(
      * WALRUS_ADDR} is the default address, and the history is saved in {@code ~/.walrus_history}.
      */
     public static CliStreams ofProcess(Map<String, String> environment) {
-        boolean outIsTerminal = TerminalCheck.isTerminal(1);
-        boolean errIsTerminal = TerminalCheck.isTerminal(2);
+        boolean outIsTerminal = isTerminal(1);
+        boolean errIsTerminal = isTerminal(2);
         boolean isColourRefused = !environment.getOrDefault("NO_COLOR", "").isEmpty();
         return new CliStreams(
                 System.in,
                 new ProcessOutput(outIsTerminal),
                 System.err,
-                TerminalCheck.isTerminal(0) && outIsTerminal,
+                isTerminal(0) && outIsTerminal,
                 outIsTerminal && charsetOfArguments().equals(StandardCharsets.UTF_8),
                 errIsTerminal,
                 outIsTerminal && errIsTerminal && !isColourRefused,
@@ -162,5 +164,18 @@ public record CliStreams(
     private static Charset charsetOfArguments() {
         String name = System.getProperty("sun.jnu.encoding", "UTF-8");
         return Charset.isSupported(name) ? Charset.forName(name) : StandardCharsets.UTF_8;
+    }
+
+    /** Asks Linux about that descriptor; elsewhere Java's console has to answer for all of them. */
+    private static boolean isTerminal(int descriptor) {
+        try {
+            Path link = Path.of("/proc/self/fd", Integer.toString(descriptor));
+            String target = Files.readSymbolicLink(link).toString();
+            return target.startsWith("/dev/pts/")
+                    || target.startsWith("/dev/tty")
+                    || target.equals("/dev/console");
+        } catch (IOException | UnsupportedOperationException notLinux) {
+            return System.console() != null;
+        }
     }
 }

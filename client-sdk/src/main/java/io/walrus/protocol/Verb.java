@@ -418,7 +418,7 @@ public enum Verb {
     OFFSETOF(OffsetVerbs.OFFSETOF),
     OFFSETS(OffsetVerbs.OFFSETS),
     TRIM(OffsetVerbs.TRIM),
-    PARTS(PartitionVerbs.PARTS),
+    PARTS(RecordVerbs.PARTS),
     COMMITS(KafkaVerbs.COMMITS),
     SHARED(CursorVerbs.SHARED),
     KGROUPS(KafkaVerbs.KGROUPS),
@@ -427,7 +427,7 @@ public enum Verb {
 
     BULK(ReplicaVerbs.BULK),
 
-    WAITANY(PartitionVerbs.WAITANY),
+    WAITANY(RecordVerbs.WAITANY),
     CURSDEL(CursorVerbs.CURSDEL),
     GROUPMOV(GroupVerbs.GROUPMOV),
     CATALOG(BackupVerbs.CATALOG),

@@ -87,14 +87,7 @@ final class SegmentCommands {
                 replaced(topic, segment.sealed(command.count(), holders), topic.cursor());
         boolean isBusy = isOrdinaryRollover(state, segment, command);
         TopicMetadata next = opened(state, sealed, command.next(), isBusy);
-        if (!Cursors.exists(next, command.cursor())) {
-            return Commands.refused(
-                    state,
-                    RefusalCode.CURSOR_BEYOND,
-                    "a cursor within " + command.count() + " entries",
-                    command.cursor());
-        }
-        return Commands.changed(state.withTopic(Cursors.moved(next, command.cursor())));
+        return withCursor(state, next, command.cursor(), command.count());
     }
 
     /** Whether writes are likely to have caused the rollover, rather than a change of the nodes. */
@@ -235,14 +228,7 @@ final class SegmentCommands {
         }
         TopicMetadata next =
                 opensNext ? opened(state, sealed, command.next().orElseThrow(), false) : sealed;
-        if (!Cursors.exists(next, command.cursor())) {
-            return Commands.refused(
-                    state,
-                    RefusalCode.CURSOR_BEYOND,
-                    "a cursor within " + command.count() + " entries",
-                    command.cursor());
-        }
-        return Commands.changed(state.withTopic(Cursors.moved(next, command.cursor())));
+        return withCursor(state, next, command.cursor(), command.count());
     }
 
     /**
@@ -542,5 +528,14 @@ final class SegmentCommands {
                                 .formatted(
                                         topic.firstSegment().number(),
                                         topic.lastSegment().number()));
+    }
+
+    private static Transition withCursor(
+            ClusterMetadata state, TopicMetadata next, CursorPosition cursor, long count) {
+        if (!Cursors.exists(next, cursor)) {
+            String expected = "a cursor within " + count + " entries";
+            return Commands.refused(state, RefusalCode.CURSOR_BEYOND, expected, cursor);
+        }
+        return Commands.changed(state.withTopic(Cursors.moved(next, cursor)));
     }
 }

@@ -51,11 +51,6 @@ public record EntryLine(
     /** A control character is written as a backslash, a {@code u} and four digits. */
     private static final int ESCAPE_BYTES_MAX = 6;
 
-    /** A plain entry of a topic that has one partition. */
-    public EntryLine(@Nullable Place place, @Nullable Instant time, Buffer payload) {
-        this(place, time, TopicRecord.of(payload), null, StoredRecord.NO_OFFSET);
-    }
-
     public static EntryLine of(Place place, StoredRecord stored, @Nullable Integer partition) {
         Instant time =
                 stored.appendedMillis() < 0 ? null : Instant.ofEpochMilli(stored.appendedMillis());

@@ -19,6 +19,8 @@ import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.TopicRecord;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -308,7 +310,14 @@ class TopicExportTest extends CliAtServer {
     void entryWhoseEscapesWouldExceedTheLongestLineIsWrittenInBase64() {
         Buffer zeros = Buffer.buffer(new byte[EntryLine.TEXT_BYTES_MAX / 5]);
 
-        Buffer line = new EntryLine(Place.FIRST, null, zeros).write();
+        Buffer line =
+                new EntryLine(
+                                Place.FIRST,
+                                null,
+                                TopicRecord.of(zeros),
+                                null,
+                                StoredRecord.NO_OFFSET)
+                        .write();
 
         assertThat(line.length()).isLessThan(2 * zeros.length());
         assertThat(EntryLineParser.parse(line.getBytes()).payload().equals(zeros)).isTrue();

@@ -18,6 +18,7 @@ import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
@@ -52,7 +53,7 @@ final class Node {
 
     private static final long SYNC_NANOS = 200_000;
 
-    final NodeMemory memory = new NodeMemory(256 << 20, 1 << 20);
+    final NodeMemory memory = new NodeMemory(256 << 20, 1 << 20, System::nanoTime);
 
     private final Cluster cluster;
     private final NodeProcess process;
@@ -183,7 +184,12 @@ final class Node {
 
     private void startRouting() {
         Machine machine = cluster.machine(id());
-        var peers = new PeerLinks(new PeerConnections(cluster, process), RPC_MILLIS, process);
+        var peers =
+                new PeerLinks(
+                        new PeerConnections(cluster, process),
+                        RPC_MILLIS,
+                        FrameParser.FRAME_BYTES_MAX,
+                        process);
         var options =
                 new RoutingOptions(
                         RPC_MILLIS,

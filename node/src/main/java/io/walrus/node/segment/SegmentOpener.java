@@ -9,6 +9,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.write.DurableQuorum;
 import io.walrus.node.storage.write.SegmentDemand;
 import io.walrus.node.storage.write.SegmentLimits;
+import io.walrus.node.task.Stages;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -88,11 +89,7 @@ public final class SegmentOpener implements SegmentDemand {
                 .whenComplete(
                         (done, failure) -> {
                             opening.remove(segment, mine);
-                            if (failure == null) {
-                                mine.complete(null);
-                            } else {
-                                mine.completeExceptionally(failure);
-                            }
+                            Stages.complete(mine, null, failure);
                         });
         return mine;
     }

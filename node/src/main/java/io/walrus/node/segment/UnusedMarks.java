@@ -7,6 +7,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.UseSegment;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -61,11 +62,7 @@ final class UnusedMarks {
                 .whenComplete(
                         (outcome, failure) -> {
                             for (Mark mark : group) {
-                                if (failure == null) {
-                                    mark.outcome().complete(outcome);
-                                } else {
-                                    mark.outcome().completeExceptionally(failure);
-                                }
+                                Stages.complete(mark.outcome(), outcome, failure);
                             }
                         });
     }

@@ -56,11 +56,7 @@ public final class ConcurrencyLimit {
                 turn.thenCompose(started -> job.get())
                         .whenComplete(
                                 (value, failure) -> {
-                                    if (failure == null) {
-                                        result.complete(value);
-                                    } else {
-                                        result.completeExceptionally(failure);
-                                    }
+                                    Stages.complete(result, value, failure);
                                     free.incrementAndGet();
                                     starting.request();
                                 });

@@ -67,11 +67,6 @@ public final class NodeMemory {
 
     private record LargeEntry(long bytes, long readNanos) {}
 
-    /** Uses the system's clock. */
-    public NodeMemory(long limitBytes, int frameBytesMax) {
-        this(limitBytes, frameBytesMax, System::nanoTime);
-    }
-
     /**
      * @param limitBytes the sum of all shares
      * @param frameBytesMax the longest request, which limits the size of an entry

@@ -40,11 +40,7 @@ public final class SharedRounds<T> {
                 .whenComplete(
                         (value, failure) -> {
                             for (CompletableFuture<T> caller : callers) {
-                                if (failure == null) {
-                                    caller.complete(value);
-                                } else {
-                                    caller.completeExceptionally(failure);
-                                }
+                                Stages.complete(caller, value, failure);
                             }
                         });
     }

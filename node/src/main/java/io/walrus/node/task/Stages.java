@@ -47,6 +47,16 @@ public final class Stages {
         onComplete(stage, target::complete, target::completeExceptionally);
     }
 
+    /** Completes the target with the failure, as it is, or with the value if there is none. */
+    public static <T> void complete(
+            CompletableFuture<T> target, @Nullable T value, @Nullable Throwable failure) {
+        if (failure == null) {
+            target.complete(value);
+        } else {
+            target.completeExceptionally(failure);
+        }
+    }
+
     /** Like {@link #onComplete}, and ignores a failure. */
     public static <T> void onSuccess(CompletionStage<T> stage, Consumer<? super T> succeeded) {
         onComplete(stage, succeeded, OutOfMemory::check);

@@ -14,7 +14,9 @@ import io.walrus.node.assembly.maintenance.Maintenance;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.storage.OpenStore;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SystemScheduler;
@@ -59,7 +61,9 @@ public final class OneRouter implements AutoCloseable {
                         new RoutingOptions(rpcMillis, 100, 10_000, 1_000, ReadRule.AT_MOST_ONCE),
                         () -> metadata.view().nodes().keySet(),
                         withClock(clockNanos),
-                        new NodeMemory(256 << 20, 1 << 20));
+                        new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
+                        BalanceOptions.OFF,
+                        () -> new DiskUsage(0, 0, 0));
         router = plane.router();
         maintenance = plane.maintenance();
     }

@@ -21,7 +21,9 @@ import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.storage.OpenStore;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.Command;
@@ -175,7 +177,9 @@ class RoutingVerticleTest {
                 OPTIONS,
                 () -> Set.of(1),
                 scheduler,
-                new NodeMemory(256 << 20, 1 << 20));
+                new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
+                BalanceOptions.OFF,
+                () -> new DiskUsage(0, 0, 0));
     }
 
     private static Future<Reply> ask(RoutingVerticle routing, Command command) {

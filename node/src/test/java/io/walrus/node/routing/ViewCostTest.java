@@ -16,9 +16,11 @@ import io.walrus.node.assembly.maintenance.Maintenance;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.SystemScheduler;
 import java.nio.ByteBuffer;
@@ -99,7 +101,9 @@ class ViewCostTest {
                 new RoutingOptions(1_000, 100, 10_000, 1_000_000, ReadRule.AT_MOST_ONCE),
                 () -> Set.of(1, 2),
                 new SystemScheduler("test-timer"),
-                new NodeMemory(256 << 20, 1 << 20));
+                new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
+                BalanceOptions.OFF,
+                () -> new DiskUsage(0, 0, 0));
     }
 
     private static double tickMicros(Maintenance maintenance) {

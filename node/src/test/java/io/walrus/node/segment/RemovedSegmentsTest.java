@@ -12,6 +12,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.write.DurableQuorum;
+import io.walrus.node.storage.write.ReplicaFeed;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.SystemScheduler;
 import java.io.IOException;
@@ -71,13 +72,17 @@ class RemovedSegmentsTest {
                     .openSegment(
                             StoredSegment.of(topic, number),
                             topic.epoch(),
-                            DurableQuorum.of(1, List.of(1), 1));
+                            DurableQuorum.of(1, List.of(1), 1),
+                            ReplicaFeed.NONE);
             open.append(StoredSegment.of(topic, number), "entry");
             rollover.start(new SegmentId("logs", number)).toCompletableFuture().join();
         }
         TopicMetadata topic = metadata.view().topic("logs").orElseThrow();
         StoredSegment last = StoredSegment.of(topic, FIRST_LEFT + 1);
-        open.store().writers().openSegment(last, topic.epoch(), DurableQuorum.of(1, List.of(1), 1));
+        open.store()
+                .writers()
+                .openSegment(
+                        last, topic.epoch(), DurableQuorum.of(1, List.of(1), 1), ReplicaFeed.NONE);
         open.append(last, "entry");
         assertThat(numbers()).containsExactly(1, 2, 3, 4);
     }

@@ -18,7 +18,9 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.write.DurableQuorum;
+import io.walrus.node.storage.write.ReplicaFeed;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.SystemScheduler;
 import java.nio.ByteBuffer;
@@ -251,7 +253,8 @@ class RolloverTest {
                     .openSegment(
                             segment,
                             topic.lastSegment().epoch(),
-                            DurableQuorum.of(1, List.of(1), 1))
+                            DurableQuorum.of(1, List.of(1), 1),
+                            ReplicaFeed.NONE)
                     .toCompletableFuture()
                     .get(30, TimeUnit.SECONDS);
             var done = new CompletableFuture<AppendOutcome>();
@@ -264,6 +267,7 @@ class RolloverTest {
                     .append(
                             segment,
                             AppendRequest.of(entries),
+                            ProducerHistory.NONE,
                             new AppendPipeline(),
                             done::complete)
                     .run();

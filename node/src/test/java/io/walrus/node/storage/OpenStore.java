@@ -5,10 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
@@ -36,7 +39,14 @@ public final class OpenStore implements AutoCloseable {
     public static OpenStore in(Path dir, Executor workers) {
         var store =
                 new SegmentStore(
-                        new StorageOptions(dir, FsyncPolicy.none(), SEGMENT_ENTRIES, 1 << 20, 1),
+                        new StorageOptions(
+                                dir,
+                                FsyncPolicy.none(),
+                                SEGMENT_ENTRIES,
+                                1 << 20,
+                                1,
+                                Backend.AUTO,
+                                PackOptions.DEFAULTS),
                         (segment, epoch) -> true,
                         full -> {},
                         StorageObserver.NONE,
@@ -56,6 +66,7 @@ public final class OpenStore implements AutoCloseable {
                 .append(
                         segment,
                         AppendRequest.of(List.of(ByteBuffer.wrap(payload.getBytes(UTF_8)))),
+                        ProducerHistory.NONE,
                         new AppendPipeline(),
                         outcome::complete)
                 .run();

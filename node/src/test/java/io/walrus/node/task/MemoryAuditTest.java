@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** These tests leak on purpose, so {@link MemoryIsReturned} must not know their node. */
 final class MemoryAuditTest {
 
-    private final NodeMemory memory = new NodeMemory(16 << 20, 1 << 20);
+    private final NodeMemory memory = new NodeMemory(16 << 20, 1 << 20, System::nanoTime);
     private final MemoryBudget replies = memory.budget(Use.REPLIES);
     private final MemoryAudit audit = MemoryAudit.open();
 

@@ -102,7 +102,7 @@ class MemoryBudgetTest {
 
     @Test
     void sharesOfANodeAddUpToItsLimit() {
-        var memory = new NodeMemory(16 << 20, 1 << 20);
+        var memory = new NodeMemory(16 << 20, 1 << 20, System::nanoTime);
 
         assertThat(
                         Arrays.stream(NodeMemory.Use.values())

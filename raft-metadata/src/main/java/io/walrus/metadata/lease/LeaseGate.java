@@ -4,30 +4,10 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
-import io.walrus.metadata.TopicMetadata;
-import java.util.Optional;
 
 /** Says whether a holder may write: the one home of the lease check. Pure. */
 public final class LeaseGate {
     private LeaseGate() {}
-
-    /**
-     * May the holder append to the topic's open segment?
-     *
-     * @param deadlineNanos the holder's deadline, read together with or before the view
-     * @param nowNanos the same monotonic clock, now
-     */
-    public static LeaseVerdict check(
-            ClusterMetadata view,
-            String topic,
-            LeaseHolder holder,
-            long deadlineNanos,
-            long nowNanos) {
-        Optional<TopicMetadata> found = view.topic(topic);
-        return found.isEmpty()
-                ? new LeaseVerdict.NoTopic(topic)
-                : verdict(topic, found.get().lastSegment(), holder, deadlineNanos, nowNanos);
-    }
 
     /**
      * May the holder append to, or still acknowledge in, exactly that segment?
@@ -37,23 +17,14 @@ public final class LeaseGate {
      */
     public static LeaseVerdict check(
             ClusterMetadata view,
-            SegmentId segment,
+            SegmentId id,
             LeaseHolder holder,
             long deadlineNanos,
             long nowNanos) {
-        Optional<SegmentMetadata> found = view.segment(segment);
-        return found.isEmpty()
-                ? new LeaseVerdict.NoTopic(segment.topic())
-                : verdict(segment.topic(), found.get(), holder, deadlineNanos, nowNanos);
-    }
-
-    private static LeaseVerdict verdict(
-            String topic,
-            SegmentMetadata segment,
-            LeaseHolder holder,
-            long deadlineNanos,
-            long nowNanos) {
-        SegmentId id = new SegmentId(topic, segment.number());
+        SegmentMetadata segment = view.segment(id).orElse(null);
+        if (segment == null) {
+            return new LeaseVerdict.NoTopic(id.topic());
+        }
         if (segment.state() == SegmentState.SEALED) {
             return new LeaseVerdict.Sealed(id);
         }

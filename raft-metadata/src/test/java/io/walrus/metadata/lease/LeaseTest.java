@@ -39,32 +39,66 @@ final class LeaseTest {
 
     @Test
     void leaderHoldsUntilItsDeadlineAndNotAtIt() {
-        assertThat(LeaseGate.check(view, "logs", one, 50, 49))
+        assertThat(LeaseGate.check(view, LastSegment.of(view, "logs"), one, 50, 49))
                 .isEqualTo(new LeaseVerdict.Held(FIRST, 1, 50));
-        assertThat(LeaseGate.check(view, "logs", one, 50, 50))
+        assertThat(LeaseGate.check(view, LastSegment.of(view, "logs"), one, 50, 50))
                 .isEqualTo(new LeaseVerdict.Expired(FIRST, 1));
     }
 
     @Test
     void verdictIsRightAcrossAnOverflowOfTheClock() {
         long deadline = Long.MIN_VALUE + 10;
-        assertThat(LeaseGate.check(view, "logs", one, deadline, Long.MAX_VALUE).isHeld()).isTrue();
-        assertThat(LeaseGate.check(view, "logs", one, Long.MAX_VALUE, deadline).isHeld()).isFalse();
+        assertThat(
+                        LeaseGate.check(
+                                        view,
+                                        LastSegment.of(view, "logs"),
+                                        one,
+                                        deadline,
+                                        Long.MAX_VALUE)
+                                .isHeld())
+                .isTrue();
+        assertThat(
+                        LeaseGate.check(
+                                        view,
+                                        LastSegment.of(view, "logs"),
+                                        one,
+                                        Long.MAX_VALUE,
+                                        deadline)
+                                .isHeld())
+                .isFalse();
     }
 
     @Test
     void othersAreToldWhoLeads() {
-        assertThat(LeaseGate.check(view, "logs", new LeaseHolder(2, "s2", 1), 50, 1))
+        assertThat(
+                        LeaseGate.check(
+                                view,
+                                LastSegment.of(view, "logs"),
+                                new LeaseHolder(2, "s2", 1),
+                                50,
+                                1))
                 .isEqualTo(new LeaseVerdict.NotLeader(1, FIRST));
-        assertThat(LeaseGate.check(view, "none", one, 50, 1))
+        assertThat(LeaseGate.check(view, LastSegment.of(view, "none"), one, 50, 1))
                 .isEqualTo(new LeaseVerdict.NoTopic("none"));
     }
 
     @Test
     void laterBootOrAnotherStoreNeverHolds() {
-        assertThat(LeaseGate.check(view, "logs", new LeaseHolder(1, "s1", 2), 50, 1))
+        assertThat(
+                        LeaseGate.check(
+                                view,
+                                LastSegment.of(view, "logs"),
+                                new LeaseHolder(1, "s1", 2),
+                                50,
+                                1))
                 .isEqualTo(new LeaseVerdict.Outlived(FIRST, 1));
-        assertThat(LeaseGate.check(view, "logs", new LeaseHolder(1, "new", 1), 50, 1))
+        assertThat(
+                        LeaseGate.check(
+                                view,
+                                LastSegment.of(view, "logs"),
+                                new LeaseHolder(1, "new", 1),
+                                50,
+                                1))
                 .isEqualTo(new LeaseVerdict.Outlived(FIRST, 1));
     }
 
@@ -82,10 +116,16 @@ final class LeaseTest {
                         .next();
         assertThat(LeaseGate.check(rolled, FIRST, one, 50, 1))
                 .isEqualTo(new LeaseVerdict.Sealed(FIRST));
-        assertThat(LeaseGate.check(rolled, "logs", new LeaseHolder(2, "s2", 1), 50, 1))
+        assertThat(
+                        LeaseGate.check(
+                                rolled,
+                                LastSegment.of(rolled, "logs"),
+                                new LeaseHolder(2, "s2", 1),
+                                50,
+                                1))
                 .isEqualTo(new LeaseVerdict.Held(new SegmentId("logs", 2), 2, 50));
         ClusterMetadata taken = view.apply(new BeginSeal(FIRST, 1, Optional.empty())).next();
-        assertThat(LeaseGate.check(taken, "logs", one, 50, 1))
+        assertThat(LeaseGate.check(taken, LastSegment.of(taken, "logs"), one, 50, 1))
                 .isEqualTo(new LeaseVerdict.Sealing(FIRST));
     }
 

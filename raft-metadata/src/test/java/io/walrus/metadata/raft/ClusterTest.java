@@ -11,6 +11,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.lease.LastSegment;
 import io.walrus.metadata.lease.LeaseGate;
 import io.walrus.metadata.lease.LeaseVerdict;
 import java.nio.file.Path;
@@ -240,7 +241,12 @@ final class ClusterTest {
 
     private static boolean holds(RaftMetadata node, String topic) {
         long deadline = node.leaseDeadlineNanos();
-        return LeaseGate.check(node.view(), topic, node.holder(), deadline, System.nanoTime())
+        return LeaseGate.check(
+                        node.view(),
+                        LastSegment.of(node.view(), topic),
+                        node.holder(),
+                        deadline,
+                        System.nanoTime())
                 instanceof LeaseVerdict.Held;
     }
 }

@@ -9,6 +9,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.lease.LastSegment;
 import io.walrus.metadata.lease.LeaseGate;
 import io.walrus.metadata.lease.LeaseVerdict;
 import java.nio.file.Path;
@@ -172,7 +173,12 @@ final class PartitionTest {
 
     private static boolean holds(RaftMetadata node) {
         long deadline = node.leaseDeadlineNanos();
-        return LeaseGate.check(node.view(), "logs", node.holder(), deadline, System.nanoTime())
+        return LeaseGate.check(
+                        node.view(),
+                        LastSegment.of(node.view(), "logs"),
+                        node.holder(),
+                        deadline,
+                        System.nanoTime())
                 .isHeld();
     }
 
@@ -200,6 +206,11 @@ final class PartitionTest {
     }
 
     private static LeaseVerdict verdict(RaftMetadata node, long deadline) {
-        return LeaseGate.check(node.view(), "logs", node.holder(), deadline, System.nanoTime());
+        return LeaseGate.check(
+                node.view(),
+                LastSegment.of(node.view(), "logs"),
+                node.holder(),
+                deadline,
+                System.nanoTime());
     }
 }

@@ -12,6 +12,7 @@ import io.walrus.metadata.raft.transport.PortNames;
 import io.walrus.metadata.raft.transport.PortSecurity;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -68,7 +69,9 @@ final class RepeatedHelloTest {
                         third.raftName(),
                         "127.0.0.1:1",
                         third.boot() + 1,
-                        FeatureLevel.NEWEST);
+                        FeatureLevel.NEWEST,
+                        Optional.empty(),
+                        List.of());
         assertThat(answerOf(members.address(2))).contains("only members may send");
 
         members.stop(1);

@@ -13,6 +13,7 @@ import io.walrus.metadata.MetadataCommand.RollOver;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.lease.LastSegment;
 import io.walrus.metadata.lease.LeaseGate;
 import io.walrus.metadata.lease.LeaseVerdict;
 import java.lang.reflect.Field;
@@ -128,7 +129,12 @@ final class SingleMemberTest {
 
     private static LeaseVerdict verdict(RaftMetadata node) {
         long deadline = node.leaseDeadlineNanos();
-        return LeaseGate.check(node.view(), "logs", node.holder(), deadline, System.nanoTime());
+        return LeaseGate.check(
+                node.view(),
+                LastSegment.of(node.view(), "logs"),
+                node.holder(),
+                deadline,
+                System.nanoTime());
     }
 
     private RaftMetadata start() {

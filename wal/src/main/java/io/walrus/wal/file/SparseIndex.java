@@ -56,10 +56,6 @@ public final class SparseIndex {
         lastPosition = kept == 0 ? 0 : slots.positions[kept - 1];
     }
 
-    int size() {
-        return size;
-    }
-
     long offset(int slot) {
         return slots.offsets[slot];
     }

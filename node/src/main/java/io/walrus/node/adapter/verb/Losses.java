@@ -17,6 +17,7 @@ import io.walrus.node.assembly.maintenance.AbandonedSegments;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
@@ -211,14 +212,8 @@ public final class Losses implements VerbTable.Feature {
     }
 
     private CompletionStage<Void> proposeTogether(List<MetadataCommand> batch) {
-        return CompletableFuture.allOf(
-                batch.stream()
-                        .map(
-                                command ->
-                                        metadata.propose(command)
-                                                .thenAccept(Losses::requireApplied))
-                        .map(CompletionStage::toCompletableFuture)
-                        .toArray(CompletableFuture<?>[]::new));
+        return Stages.each(batch, one -> metadata.propose(one).thenAccept(Losses::requireApplied))
+                .thenApply(applied -> null);
     }
 
     /** Nothing is left to give up of a topic that was deleted in the meantime. */

@@ -143,31 +143,6 @@ public final class DataPlaneWiring {
     private final Watches watches;
     private final Maintenance maintenance;
 
-    /** Creates a data plane that has no zone and does not rebalance. */
-    public DataPlaneWiring(
-            LeaseHolder self,
-            MetadataService metadata,
-            SegmentStore store,
-            PeerLinks peers,
-            WriteGate gate,
-            RoutingOptions options,
-            Supplier<Set<Integer>> liveNodes,
-            Scheduler scheduler,
-            NodeMemory memory) {
-        this(
-                self,
-                metadata,
-                store,
-                peers,
-                gate,
-                options,
-                liveNodes,
-                scheduler,
-                memory,
-                BalanceOptions.OFF,
-                () -> new DiskUsage(0, 0, 0));
-    }
-
     /** Creates a data plane with the default limits of compaction. */
     public DataPlaneWiring(
             LeaseHolder self,
@@ -460,7 +435,7 @@ public final class DataPlaneWiring {
                         new Maintenance.Copies(
                                 replication,
                                 replicaMonitor,
-                                new UnreplicatedSegments(self, metadata, store, rollover),
+                                new UnreplicatedSegments(self, metadata, rollover),
                                 new CursorRepair(metadata, store.cursors(), dataPlane),
                                 rebalancer,
                                 packer),

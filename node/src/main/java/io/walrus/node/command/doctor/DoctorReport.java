@@ -1,7 +1,11 @@
 package io.walrus.node.command.doctor;
 
 import io.walrus.node.storage.packed.ZstdLibrary;
+import io.walrus.text.HostPort;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +46,7 @@ public final class DoctorReport {
      */
     public void checkPort(String purpose, String host, int port) {
         if (port > 0) {
-            findings.add(PortCheck.check(purpose, host, port));
+            findings.add(tryPort(purpose, host, port));
         }
     }
 
@@ -79,5 +83,20 @@ public final class DoctorReport {
                                 serious == 0 ? "No" : serious,
                                 serious == 1 ? "problem" : "problems"));
         return lines;
+    }
+
+    /** Checks whether a node could listen on a port, by listening there for a moment. */
+    private static Finding tryPort(String purpose, String host, int port) {
+        String place = purpose + " port " + HostPort.text(host, port);
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(InetAddress.getByName(host), port));
+            return Finding.ok("ports", place + " is free");
+        } catch (IOException taken) {
+            return Finding.hurts(
+                    "ports",
+                    "%s cannot be used: %s; stop the process that uses it, or choose another --%s-port"
+                            .formatted(place, taken.getMessage(), purpose));
+        }
     }
 }

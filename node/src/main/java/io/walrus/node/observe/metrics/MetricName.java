@@ -1,7 +1,5 @@
 package io.walrus.node.observe.metrics;
 
-import java.util.Locale;
-
 /**
  * Every metric of a node, declared once: name, type, unit and help. The docs are printed from it.
  */
@@ -360,19 +358,5 @@ enum MetricName {
     String exposed() {
         String name = id.replace('.', '_') + (unit.isEmpty() ? "" : "_" + unit);
         return type == Type.COUNTER ? name + "_total" : name;
-    }
-
-    /** The page's table, one row for each metric. */
-    static String table() {
-        var table = new StringBuilder("| metric | type | description |\n|---|---|---|\n");
-        for (MetricName metric : values()) {
-            table.append(
-                    "| `%s` | %s | %s |%n"
-                            .formatted(
-                                    metric.exposed(),
-                                    metric.type.name().toLowerCase(Locale.ROOT),
-                                    metric.help));
-        }
-        return table.toString();
     }
 }

@@ -9,6 +9,7 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stages;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -121,15 +122,7 @@ public final class SharedCursor {
     /** A change of the position without entries for a reader. */
     private record Move<T>(Supplier<CompletionStage<T>> work, CompletableFuture<T> done) {
         CompletableFuture<T> begin() {
-            work.get()
-                    .whenComplete(
-                            (result, failure) -> {
-                                if (failure == null) {
-                                    done.complete(result);
-                                } else {
-                                    done.completeExceptionally(failure);
-                                }
-                            });
+            work.get().whenComplete((result, failure) -> Stages.complete(done, result, failure));
             return done;
         }
 

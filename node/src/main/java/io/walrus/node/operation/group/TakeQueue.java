@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.node.operation.group.PlaceReader.Found;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -237,14 +238,7 @@ final class TakeQueue {
                 return;
             }
         }
-        stored.whenComplete(
-                (done, failure) -> {
-                    if (failure == null) {
-                        waiting.answer().complete(entries);
-                    } else {
-                        waiting.answer().completeExceptionally(failure);
-                    }
-                });
+        stored.whenComplete((done, failure) -> Stages.complete(waiting.answer(), entries, failure));
     }
 
     /** Serves a request again if entries have become due meanwhile, or are about to. */

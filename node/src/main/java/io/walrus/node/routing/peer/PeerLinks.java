@@ -11,7 +11,6 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -65,11 +64,7 @@ public final class PeerLinks {
                 scheduler);
     }
 
-    public PeerLinks(PeerTransport transport, int requestTimeoutMillis, Scheduler scheduler) {
-        this(transport, requestTimeoutMillis, FrameParser.FRAME_BYTES_MAX, scheduler);
-    }
-
-    private PeerLinks(
+    public PeerLinks(
             PeerTransport transport,
             int requestTimeoutMillis,
             int frameBytesMax,

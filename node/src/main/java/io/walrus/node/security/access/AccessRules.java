@@ -211,11 +211,6 @@ public final class AccessRules {
         return !wantsToken || ofHash(TokenHash.of(token)).map(Grants::maySeeAll).orElse(false);
     }
 
-    /** How many tokens there are. */
-    public int size() {
-        return byHash.size();
-    }
-
     /** The SCRAM users whose tokens are listed, by name. */
     public SortedMap<String, ScramUser> users() {
         return users;

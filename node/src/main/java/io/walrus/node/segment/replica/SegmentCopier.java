@@ -11,6 +11,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
 import java.util.Map;
@@ -110,11 +111,7 @@ final class SegmentCopier {
                 .whenComplete(
                         (done, failure) -> {
                             running.remove(segment);
-                            if (failure == null) {
-                                mine.done().complete(null);
-                            } else {
-                                mine.done().completeExceptionally(failure);
-                            }
+                            Stages.complete(mine.done(), null, failure);
                         });
         return mine.done();
     }

@@ -38,11 +38,6 @@ public record SegmentRecovery(long count, Replica source, CursorPosition cursor)
             Optional<List<Long>> damage,
             boolean isCursorDamaged) {
 
-        /** The answer of a healthy replica. */
-        Answer(Replica replica, long count, boolean isSealed, CursorPosition cursor) {
-            this(replica, count, isSealed, cursor, Optional.empty(), false);
-        }
-
         boolean isHealthy() {
             return damage.isEmpty();
         }

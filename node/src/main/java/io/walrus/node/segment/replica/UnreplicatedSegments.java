@@ -6,7 +6,6 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Rollover;
-import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Ticker;
 import java.util.Optional;
@@ -24,17 +23,14 @@ public final class UnreplicatedSegments {
 
     private final LeaseHolder self;
     private final MetadataService metadata;
-    private final SegmentStore store;
     private final Rollover rollover;
     private final Set<String> due = ConcurrentHashMap.newKeySet();
     private final AtomicInteger rolling = new AtomicInteger();
     private final Ticker ticker = new Ticker(this::proceed);
 
-    public UnreplicatedSegments(
-            LeaseHolder self, MetadataService metadata, SegmentStore store, Rollover rollover) {
+    public UnreplicatedSegments(LeaseHolder self, MetadataService metadata, Rollover rollover) {
         this.self = self;
         this.metadata = metadata;
-        this.store = store;
         this.rollover = rollover;
     }
 

@@ -179,12 +179,9 @@ public final class CursorLog {
         return last.term() == NO_TERM || last.term() == term ? last.place() : CursorPosition.START;
     }
 
-    /** Writes the position to disk first and then changes it in memory. May block. */
-    CompletionStage<Void> move(CursorPosition next) {
-        return move(NO_TERM, next);
-    }
-
-    /** As {@link #move(CursorPosition)}, in the name of the leader of that segment. */
+    /**
+     * Writes the position to disk and then to memory, for the leader of that segment. May block.
+     */
     CompletionStage<Void> move(int term, CursorPosition next) {
         lock.lock();
         try {

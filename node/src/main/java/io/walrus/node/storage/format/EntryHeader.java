@@ -38,10 +38,6 @@ public final class EntryHeader {
 
     private EntryHeader() {}
 
-    static ByteBuffer wrap(ByteBuffer payload, ProducerSequence mark) {
-        return wrap(payload, mark, 0, false);
-    }
-
     /**
      * @param ahead how many entries of the same append come before this one; the first has {@code
      *     mark}

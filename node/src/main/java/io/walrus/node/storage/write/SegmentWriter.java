@@ -134,10 +134,6 @@ public final class SegmentWriter {
         this.acked.set(nextOffset);
     }
 
-    long epoch() {
-        return epoch;
-    }
-
     /** Entries that were acked, or were there when the writer was opened. */
     public long ackedCount() {
         return acked.get();

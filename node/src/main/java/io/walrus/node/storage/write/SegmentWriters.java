@@ -96,12 +96,6 @@ public final class SegmentWriters {
         demand = node;
     }
 
-    /** Opens the writer of a segment that has no other replicas. */
-    public CompletionStage<Void> openSegment(
-            StoredSegment segment, long epoch, DurableQuorum quorum) {
-        return openSegment(segment, epoch, quorum, ReplicaFeed.NONE);
-    }
-
     /**
      * Makes a segment writable under {@code epoch}, and fails if that epoch is retired. The first
      * append creates the stream, so this works on a full disk too. Idempotent.
@@ -178,22 +172,14 @@ public final class SegmentWriters {
     }
 
     /**
-     * Queues entries for the segment's writer. Outcomes come in the order of the calls.
+     * Queues entries for the segment's writer, unless an earlier segment already has them. Outcomes
+     * come in the order of the calls.
      *
      * @param pipeline keeps the order of appends whose sender does not wait for each outcome
      * @param whenDone called exactly once, on a storage or engine thread; must not block or throw
      * @return starts the write. The caller runs it once, after it has released its locks: the
      *     outcome may come before it returns
      */
-    public Runnable append(
-            StoredSegment segment,
-            AppendRequest request,
-            AppendPipeline pipeline,
-            Consumer<AppendOutcome> whenDone) {
-        return append(segment, request, ProducerHistory.NONE, pipeline, whenDone);
-    }
-
-    /** Queues entries like the method above, unless an earlier segment already has them. */
     public Runnable append(
             StoredSegment segment,
             AppendRequest request,

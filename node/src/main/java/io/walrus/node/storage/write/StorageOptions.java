@@ -40,23 +40,6 @@ public record StorageOptions(
         }
     }
 
-    /** With the backend that the log engine prefers, and the default compression. */
-    public StorageOptions(
-            Path dir,
-            FsyncPolicy fsync,
-            long segmentEntriesMax,
-            long segmentBytesMax,
-            int workers) {
-        this(
-                dir,
-                fsync,
-                segmentEntriesMax,
-                segmentBytesMax,
-                workers,
-                Backend.AUTO,
-                PackOptions.DEFAULTS);
-    }
-
     /** Whether reading what is in memory calls neither the system nor another thread. */
     public boolean readsMemory() {
         return backend == Backend.MAPPED || backend == Backend.AUTO;

@@ -78,7 +78,7 @@ class KafkaConnectionTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final ManualScheduler clock = new ManualScheduler();
-    private final NodeMemory memory = new NodeMemory(8 << 20, 1 << 20);
+    private final NodeMemory memory = new NodeMemory(8 << 20, 1 << 20, System::nanoTime);
     private final MemoryOwner others = new MemoryOwner();
     private final ConnectionCounts counts = new ConnectionCounts();
     private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();

@@ -36,7 +36,7 @@ class KafkaFuzzTest {
 
     /** A connection without a socket. It parses every request, and refuses it as unsupported. */
     private static final class Session implements FrameReader.Owner {
-        private final NodeMemory memory = new NodeMemory(4 << 20, 1 << 10);
+        private final NodeMemory memory = new NodeMemory(4 << 20, 1 << 10, System::nanoTime);
         private final RequestLimits limits = new RequestLimits(4 << 10, 1 << 10);
         private final Authentication authentication = new Authentication(AccessRules::open);
         private final FrameReader reader =

@@ -140,7 +140,7 @@ public final class FakeNodeStatus implements NodeStatus {
 
     @Override
     public NodeMemory memory() {
-        return new NodeMemory(16 << 20, 1 << 20);
+        return new NodeMemory(16 << 20, 1 << 20, System::nanoTime);
     }
 
     @Override

@@ -24,7 +24,7 @@ class MetricNamesTest {
     @Test
     void thePageOfMetricsShowsEveryMetricAsDeclared() throws IOException {
         Path page = Path.of(System.getProperty("walrus.root", ".."), "node", "docs", "metrics.md");
-        assertThat(Files.readString(page)).contains(MetricName.table());
+        assertThat(Files.readString(page)).contains(table());
     }
 
     @Test
@@ -59,5 +59,19 @@ class MetricNamesTest {
         // Micrometer tells the greatest time of the last minutes beside each histogram.
         served.keySet().removeIf(name -> name.endsWith("_seconds_max"));
         assertThat(served).isEqualTo(declared);
+    }
+
+    /** The page's table, one row for each metric. */
+    private static String table() {
+        var table = new StringBuilder("| metric | type | description |\n|---|---|---|\n");
+        for (MetricName metric : MetricName.values()) {
+            table.append(
+                    "| `%s` | %s | %s |%n"
+                            .formatted(
+                                    metric.exposed(),
+                                    metric.type.name().toLowerCase(Locale.ROOT),
+                                    metric.help));
+        }
+        return table.toString();
     }
 }

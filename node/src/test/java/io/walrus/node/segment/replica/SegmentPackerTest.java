@@ -16,6 +16,7 @@ import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.write.DurableQuorum;
+import io.walrus.node.storage.write.ReplicaFeed;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
 import java.nio.file.Path;
@@ -92,7 +93,11 @@ final class SegmentPackerTest {
         StoredSegment segment = StoredSegment.of(topic, 1);
         open.store()
                 .writers()
-                .openSegment(segment, topic.epoch(), DurableQuorum.of(1, List.of(1), 1));
+                .openSegment(
+                        segment,
+                        topic.epoch(),
+                        DurableQuorum.of(1, List.of(1), 1),
+                        ReplicaFeed.NONE);
         open.append(segment, "entry".repeat(4_000));
         open.store().writers().seal(segment).toCompletableFuture().join();
         var seal =

@@ -90,11 +90,23 @@ final class SegmentRecoveryTest {
                         new Replica(3, "s3"),
                         "{\"count\":4,\"isSealed\":true,\"cursorSegment\":2,\"cursorOffset\":6}");
         assertThat(answer)
-                .isEqualTo(new Answer(new Replica(3, "s3"), 4, true, new CursorPosition(2, 6)));
+                .isEqualTo(
+                        new Answer(
+                                new Replica(3, "s3"),
+                                4,
+                                true,
+                                new CursorPosition(2, 6),
+                                Optional.empty(),
+                                false));
     }
 
     private static Answer answer(int node, long count, boolean isSealed, long cursor) {
         return new Answer(
-                new Replica(node, "s" + node), count, isSealed, new CursorPosition(1, cursor));
+                new Replica(node, "s" + node),
+                count,
+                isSealed,
+                new CursorPosition(1, cursor),
+                Optional.empty(),
+                false);
     }
 }

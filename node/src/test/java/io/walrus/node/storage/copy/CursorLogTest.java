@@ -101,7 +101,7 @@ class CursorLogTest {
     @Test
     void crashDuringARepairDoesNotHideTheDamage(@TempDir Path crashed) throws IOException {
         var place = new CursorPosition(1, 0x0102030405060708L);
-        cursor.move(place).toCompletableFuture().join();
+        cursor.move(CursorLog.NO_TERM, place).toCompletableFuture().join();
         wal.close();
         damage("\1\2\3\4\5\6\7\10");
         var crashAfterDeletion =
@@ -169,7 +169,9 @@ class CursorLogTest {
     private void move(int times) {
         for (int i = 0; i < times; i++) {
             moves++;
-            cursor.move(new CursorPosition(1, moves)).toCompletableFuture().join();
+            cursor.move(CursorLog.NO_TERM, new CursorPosition(1, moves))
+                    .toCompletableFuture()
+                    .join();
         }
     }
 }

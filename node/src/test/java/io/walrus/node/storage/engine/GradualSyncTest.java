@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.write.DurableQuorum;
+import io.walrus.node.storage.write.ReplicaFeed;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
@@ -48,7 +52,15 @@ final class GradualSyncTest {
                         synced.countDown();
                     }
                 };
-        var options = new StorageOptions(dir, FsyncPolicy.none(), 1_000, 1L << 30, 1);
+        var options =
+                new StorageOptions(
+                        dir,
+                        FsyncPolicy.none(),
+                        1_000,
+                        1L << 30,
+                        1,
+                        Backend.AUTO,
+                        PackOptions.DEFAULTS);
         var store =
                 new SegmentStore(
                         options,
@@ -58,7 +70,7 @@ final class GradualSyncTest {
                         new SystemScheduler("test-timer"));
         store.open(workers, Wal::open);
         store.writers()
-                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
+                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1), ReplicaFeed.NONE)
                 .toCompletableFuture()
                 .join();
 
@@ -76,6 +88,7 @@ final class GradualSyncTest {
                 .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.allocate(ENTRY_BYTES))),
+                        ProducerHistory.NONE,
                         new AppendPipeline(),
                         outcome::complete)
                 .run();

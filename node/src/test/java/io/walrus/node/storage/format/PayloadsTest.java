@@ -15,7 +15,8 @@ final class PayloadsTest {
     @Test
     void theHeaderReplacesOnlyTheRoomInFrontOfThePayload() {
         ByteBuffer stored =
-                EntryHeader.wrap(Payloads.inPlace(read.slice(16, 19), 1), ProducerSequence.NONE);
+                EntryHeader.wrap(
+                        Payloads.inPlace(read.slice(16, 19), 1), ProducerSequence.NONE, 0, false);
         assertThat(stored).isEqualTo(UTF_8.encode("\0two"));
         assertThat(read.toString()).isEqualTo("PUT t one|PUT t\0two");
     }
@@ -24,14 +25,22 @@ final class PayloadsTest {
     void aHeaderThatIsLongerThanTheRoomLeavesTheReadAlone() {
         ByteBuffer stored =
                 EntryHeader.wrap(
-                        Payloads.inPlace(read.slice(17, 19), 1), new ProducerSequence(7, 9));
+                        Payloads.inPlace(read.slice(17, 19), 1),
+                        new ProducerSequence(7, 9),
+                        0,
+                        false);
         assertThat(EntryHeader.markOf(0, stored)).isEqualTo(new ProducerSequence(7, 9));
         assertThat(read.toString()).isEqualTo("PUT t one|PUT t two");
     }
 
     @Test
     void aPayloadWithoutRoomIsCopied() {
-        assertThat(EntryHeader.wrap(Payloads.inPlace(read.slice(0, 3), 1), ProducerSequence.NONE))
+        assertThat(
+                        EntryHeader.wrap(
+                                Payloads.inPlace(read.slice(0, 3), 1),
+                                ProducerSequence.NONE,
+                                0,
+                                false))
                 .isEqualTo(UTF_8.encode("\0PUT"));
     }
 

@@ -25,9 +25,11 @@ class StoredStreamTest {
         ByteBuffer payload = ByteBuffer.wrap(new byte[] {5, 6});
 
         assertThat(segment.segment()).contains(TOPIC.segment(12));
-        assertThat(segment.payloadIn(EntryHeader.wrap(payload, ProducerSequence.NONE)))
+        assertThat(segment.payloadIn(EntryHeader.wrap(payload, ProducerSequence.NONE, 0, false)))
                 .isEqualTo(payload);
-        assertThat(segment.payloadIn(EntryHeader.wrap(payload, new ProducerSequence(3, 4))))
+        assertThat(
+                        segment.payloadIn(
+                                EntryHeader.wrap(payload, new ProducerSequence(3, 4), 0, false)))
                 .isEqualTo(payload);
     }
 

@@ -10,9 +10,12 @@ import io.walrus.node.storage.engine.AppendOutcome.NotHere;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.write.DurableQuorum;
+import io.walrus.node.storage.write.ReplicaFeed;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
@@ -36,7 +39,14 @@ class AppendPipelineTest {
     void afterAnAppendWasRefusedNothingMoreOfItsPipelineIsWritten() {
         var store =
                 new SegmentStore(
-                        new StorageOptions(dir, FsyncPolicy.none(), 100, 1 << 20, 1),
+                        new StorageOptions(
+                                dir,
+                                FsyncPolicy.none(),
+                                100,
+                                1 << 20,
+                                1,
+                                Backend.AUTO,
+                                PackOptions.DEFAULTS),
                         (segment, epoch) -> holdsLease.get(),
                         full -> {},
                         StorageObserver.NONE,
@@ -44,7 +54,7 @@ class AppendPipelineTest {
         store.open(Runnable::run, Wal::open);
         try {
             store.writers()
-                    .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
+                    .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1), ReplicaFeed.NONE)
                     .toCompletableFuture()
                     .join();
             var pipeline = new AppendPipeline();
@@ -65,6 +75,7 @@ class AppendPipelineTest {
                 .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.wrap(payload.getBytes(UTF_8)))),
+                        ProducerHistory.NONE,
                         pipeline,
                         outcome::complete)
                 .run();

@@ -9,9 +9,12 @@ import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
@@ -34,7 +37,14 @@ class AckQuorumTest {
     void anEntryThatTooFewCopiesHoldIsNeitherAcknowledgedNorRead() {
         var store =
                 new SegmentStore(
-                        new StorageOptions(dir, FsyncPolicy.none(), 100, 1 << 20, 1),
+                        new StorageOptions(
+                                dir,
+                                FsyncPolicy.none(),
+                                100,
+                                1 << 20,
+                                1,
+                                Backend.AUTO,
+                                PackOptions.DEFAULTS),
                         (segment, epoch) -> true,
                         full -> {},
                         StorageObserver.NONE,
@@ -42,7 +52,10 @@ class AckQuorumTest {
         store.open(Runnable::run, Wal::open);
         try {
             DurableQuorum quorum = DurableQuorum.of(1, List.of(1, 2), 2);
-            store.writers().openSegment(SEGMENT, 1, quorum).toCompletableFuture().join();
+            store.writers()
+                    .openSegment(SEGMENT, 1, quorum, ReplicaFeed.NONE)
+                    .toCompletableFuture()
+                    .join();
             append(store, "a");
             append(store, "b");
             await().until(() -> store.stats().entriesAppended() == 2);
@@ -67,6 +80,7 @@ class AckQuorumTest {
                 .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.wrap(payload.getBytes(UTF_8)))),
+                        ProducerHistory.NONE,
                         new AppendPipeline(),
                         told::add)
                 .run();

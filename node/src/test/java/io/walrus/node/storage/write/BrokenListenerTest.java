@@ -10,9 +10,12 @@ import io.walrus.node.storage.engine.AppendOutcome.NotHere;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
@@ -46,7 +49,14 @@ class BrokenListenerTest {
     void open() {
         store =
                 new SegmentStore(
-                        new StorageOptions(dir, FsyncPolicy.none(), ENTRIES_MAX, 1 << 20, 1),
+                        new StorageOptions(
+                                dir,
+                                FsyncPolicy.none(),
+                                ENTRIES_MAX,
+                                1 << 20,
+                                1,
+                                Backend.AUTO,
+                                PackOptions.DEFAULTS),
                         (segment, epoch) -> holdsLease.getAsBoolean(),
                         full -> fail(),
                         new StorageObserver() {
@@ -59,7 +69,7 @@ class BrokenListenerTest {
         store.open(task -> run(task), Wal::open);
         store.writers().whenAcked(topic -> fail());
         store.writers()
-                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
+                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1), ReplicaFeed.NONE)
                 .toCompletableFuture()
                 .join();
     }
@@ -150,6 +160,7 @@ class BrokenListenerTest {
                 .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.wrap(payload.getBytes(UTF_8)))),
+                        ProducerHistory.NONE,
                         new AppendPipeline(),
                         whenDone)
                 .run();

@@ -9,9 +9,12 @@ import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
@@ -61,7 +64,15 @@ final class LateLeaseTest {
                         return lease == Lease.LATE;
                     }
                 };
-        var options = new StorageOptions(dir, FsyncPolicy.none(), 100, 1 << 20, 1);
+        var options =
+                new StorageOptions(
+                        dir,
+                        FsyncPolicy.none(),
+                        100,
+                        1 << 20,
+                        1,
+                        Backend.AUTO,
+                        PackOptions.DEFAULTS);
         store =
                 new SegmentStore(
                         options,
@@ -71,7 +82,10 @@ final class LateLeaseTest {
                         new SystemScheduler("test-timer"));
         store.open(workers, Wal::open);
         quorum = DurableQuorum.of(1, List.of(1, 2), 2);
-        store.writers().openSegment(SEGMENT, 1, quorum).toCompletableFuture().join();
+        store.writers()
+                .openSegment(SEGMENT, 1, quorum, ReplicaFeed.NONE)
+                .toCompletableFuture()
+                .join();
     }
 
     @AfterEach
@@ -112,6 +126,7 @@ final class LateLeaseTest {
                 .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.allocate(10))),
+                        ProducerHistory.NONE,
                         new AppendPipeline(),
                         outcome::complete)
                 .run();

@@ -15,10 +15,13 @@ import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
@@ -54,7 +57,14 @@ class NumberedAppendTest {
     void open() {
         store =
                 new SegmentStore(
-                        new StorageOptions(dir, FsyncPolicy.none(), 100, 1 << 20, 1),
+                        new StorageOptions(
+                                dir,
+                                FsyncPolicy.none(),
+                                100,
+                                1 << 20,
+                                1,
+                                Backend.AUTO,
+                                PackOptions.DEFAULTS),
                         (segment, epoch) -> holdsLease,
                         full -> {},
                         new StorageObserver() {
@@ -174,7 +184,7 @@ class NumberedAppendTest {
 
     private void openSegment() {
         store.writers()
-                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
+                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1), ReplicaFeed.NONE)
                 .toCompletableFuture()
                 .join();
     }
@@ -199,6 +209,7 @@ class NumberedAppendTest {
                 .append(
                         SEGMENT,
                         new AppendRequest(bytes, false, false, 0, mark),
+                        ProducerHistory.NONE,
                         new AppendPipeline(),
                         outcome::complete)
                 .run();

@@ -14,6 +14,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.producer.QueuedAppend;
 import io.walrus.node.storage.read.ReadResult;
 import java.nio.ByteBuffer;
@@ -57,7 +58,7 @@ final class WriteOnCallersThreadTest {
         opened = OpenStore.in(dir, workers);
         store = opened.store();
         store.writers()
-                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1))
+                .openSegment(SEGMENT, 1, DurableQuorum.of(1, List.of(1), 1), ReplicaFeed.NONE)
                 .toCompletableFuture()
                 .join();
     }
@@ -124,6 +125,7 @@ final class WriteOnCallersThreadTest {
                 .append(
                         SEGMENT,
                         AppendRequest.of(List.of(ByteBuffer.allocate(bytes))),
+                        ProducerHistory.NONE,
                         new AppendPipeline(),
                         outcomes::add)
                 .run();

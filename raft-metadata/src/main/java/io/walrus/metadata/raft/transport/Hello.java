@@ -229,30 +229,18 @@ public record Hello(
             Optional<Origin> origin,
             List<Outdated> findings) {
 
-        /** One that says nothing about directories. */
-        public Self(
-                String clusterId,
-                int nodeId,
-                String storeId,
-                String raftAddress,
-                String address,
-                long boot,
-                int featureLevel) {
+        /** One that says no more than the first release did. */
+        public Self(String clusterId, int nodeId, String storeId, String raftAddress) {
             this(
                     clusterId,
                     nodeId,
                     storeId,
                     raftAddress,
-                    address,
-                    boot,
-                    featureLevel,
+                    raftAddress,
+                    0,
+                    FeatureLevel.FIRST,
                     Optional.empty(),
                     List.of());
-        }
-
-        /** One that says no more than the first release did. */
-        public Self(String clusterId, int nodeId, String storeId, String raftAddress) {
-            this(clusterId, nodeId, storeId, raftAddress, raftAddress, 0, FeatureLevel.FIRST);
         }
 
         private String fields() {
