@@ -1,6 +1,7 @@
 package io.walrus.node.assembly.membership;
 
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
@@ -423,9 +424,11 @@ public final class RaftMembershipChanges implements MembershipChanges {
         return ours(Retry.every(scheduler, CHECK_MILLIS).await(condition, millisMax));
     }
 
-    /** The time limit must also hold after the node's scheduler has stopped. */
+    /** The node's scheduler may have stopped, and the JDK's timer would leave a thread behind. */
     private <T> CompletionStage<T> within(long millisMax, CompletionStage<T> stage) {
-        return ours(stage.toCompletableFuture().copy().orTimeout(millisMax, TimeUnit.MILLISECONDS));
+        return Future.fromCompletionStage(stage, vertx.getOrCreateContext())
+                .timeout(millisMax, TimeUnit.MILLISECONDS)
+                .toCompletionStage();
     }
 
     private <T> CompletionStage<T> ours(CompletionStage<T> stage) {
