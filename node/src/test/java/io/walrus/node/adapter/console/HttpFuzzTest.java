@@ -62,7 +62,7 @@ class HttpFuzzTest {
 
     @Test
     void anyAuthorizationIsAnswered() {
-        Corpus.of(getClass(), "console/fuzz-authorization")
+        Corpus.of(getClass(), "fuzz-authorization")
                 .feed(
                         ROUNDS,
                         bytes -> isAnswered("GET /api/v1/node", "Authorization: " + line(bytes)));
