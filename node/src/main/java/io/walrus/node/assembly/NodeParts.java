@@ -24,6 +24,8 @@ final class NodeParts {
     /** When a part stops. Parts of one stage stop in the reverse order of their deployment. */
     enum Stage {
         SERVICES,
+        /** After the background work has ended. */
+        CONSOLE,
         /** After the services, whose last replies still go out through the client port. */
         LISTENERS,
         /** After the listeners, whose last requests it routes. */

@@ -145,7 +145,7 @@ public final class NodeWiring {
                 .compose(adopted -> reserveClientPort())
                 .compose(held -> kafka.reserve())
                 .compose(held -> watchDisk())
-                .compose(watched -> console.open(this::deploy, tls.forServer()))
+                .compose(watched -> console.open(this::deployConsole, tls.forServer()))
                 .compose(opened -> startMetadata().recover(this::rejoinIfOutdated))
                 .compose(started -> folders.stamp(metadata))
                 .compose(stamped -> startRouting())
@@ -274,7 +274,11 @@ public final class NodeWiring {
 
     private Future<Void> openForThisProcess() {
         local = new LocalVerticle(PartOptions.protocol(options), services.future());
-        return deploy(local, ThreadingModel.EVENT_LOOP).mapEmpty();
+        return parts.deploy(
+                        outOfMemory.watched(local),
+                        ThreadingModel.EVENT_LOOP,
+                        NodeParts.Stage.SERVICES)
+                .mapEmpty();
     }
 
     /** A transport that needs no connection; null as long as the node has not started. */
@@ -439,12 +443,12 @@ public final class NodeWiring {
                         routingOptions,
                         peerOptions,
                         scheduler,
-                        peers -> newPlane(peers, routingOptions, balance));
+                        peers -> withMembership(newPlane(peers, routingOptions, balance)));
         return parts.deploy(
                         outOfMemory.watched(routing),
                         ThreadingModel.EVENT_LOOP,
                         NodeParts.Stage.ROUTING)
-                .compose(deployed -> startMembership());
+                .mapEmpty();
     }
 
     private DataPlaneWiring newPlane(
@@ -463,11 +467,11 @@ public final class NodeWiring {
                 () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()));
     }
 
-    private Future<Void> startMembership() {
-        membership =
-                new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane(), scheduler);
+    /** Runs before the routing's first check, so that a stop during that check hands over too. */
+    private DataPlaneWiring withMembership(DataPlaneWiring plane) {
+        membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane, scheduler);
         membership.left().thenAccept(left::tryComplete);
-        return Future.succeededFuture();
+        return plane;
     }
 
     /** Can be computed only with the cluster's id and secret. */
@@ -555,8 +559,8 @@ public final class NodeWiring {
         return routing == null ? Future.succeededFuture() : routing.storeCursors();
     }
 
-    private Future<String> deploy(Deployable verticle, ThreadingModel model) {
-        return parts.deploy(outOfMemory.watched(verticle), model, NodeParts.Stage.SERVICES);
+    private Future<String> deployConsole(Deployable verticle, ThreadingModel model) {
+        return parts.deploy(outOfMemory.watched(verticle), model, NodeParts.Stage.CONSOLE);
     }
 
     /** Stops all that was started, and then fails with the first failure, if any. */
@@ -572,6 +576,7 @@ public final class NodeWiring {
         vertx.cancelTimer(diskTimer);
         return parts.stop(NodeParts.Stage.SERVICES)
                 .eventually(this::stopMaintenance)
+                .eventually(() -> parts.stop(NodeParts.Stage.CONSOLE))
                 .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
                 .eventually(this::releaseClientPort)
                 .eventually(kafka::close)
