@@ -1,6 +1,7 @@
 package io.walrus.report;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.report.ReportJson.Required;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,7 +87,12 @@ public record MetricsReport(
     public record Stalled(int count, List<Stall> longest) {}
 
     /** An operation, such as a seal or a copy, that has made no progress for {@code millis}. */
-    public record Stall(String operation, String topic, int segment, long millis, String cause) {}
+    public record Stall(
+            String operation,
+            String topic,
+            @Required int segment,
+            @Required long millis,
+            String cause) {}
 
     /** The node's own clocks and disk. The sizes are empty until it has measured them. */
     public record Host(

@@ -48,6 +48,11 @@ public final class ReportJson {
     @Target(ElementType.RECORD_COMPONENT)
     public @interface OmitEmpty {}
 
+    /** Rejects JSON in which the component's key is missing or null. */
+    @Retention(RetentionPolicy.RUNTIME)
+    @Target(ElementType.METHOD)
+    public @interface Required {}
+
     /** Gives a component a key that does not follow from its name. */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.RECORD_COMPONENT)
@@ -110,7 +115,8 @@ public final class ReportJson {
     /**
      * Reads a report.
      *
-     * @throws DecodeException if a value does not fit its component
+     * @throws DecodeException if a value does not fit its component, or a {@link Required} one is
+     *     missing
      */
     public static <R extends Record> R read(JsonObject json, Class<R> type) {
         Shape shape = SHAPES.get(type);
@@ -118,6 +124,9 @@ public final class ReportJson {
         for (Field field : shape.fields()) {
             boolean isInline = Inline.class.isAssignableFrom(field.accessor().getReturnType());
             Object value = isInline ? json : json.getValue(field.key());
+            if (value == null && field.accessor().isAnnotationPresent(Required.class)) {
+                throw new DecodeException("the key '" + field.key() + "' is missing");
+            }
             try {
                 values.add(fromJson(value, field.type()));
             } catch (ClassCastException | NumberFormatException mismatch) {

@@ -1,7 +1,9 @@
 package io.walrus.cli.cluster;
 
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.output.TextTable;
 import io.walrus.client.WalrusClient;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -23,6 +25,7 @@ import java.util.stream.Stream;
 /**
  * The cluster's verdict, with what each node says about itself.
  *
+ * @param levels the feature levels as the node sent them, with any keys of a later release
  * @param nodes what each node of the cluster said of itself
  * @param draining nodes that are being emptied, which is no problem
  * @param replicas how the replicas stand; null if the asked node says nothing
@@ -30,6 +33,7 @@ import java.util.stream.Stream;
  */
 record ClusterHealth(
         HealthReport verdict,
+        Optional<JsonObject> levels,
         List<NodeAnswer> nodes,
         List<Integer> draining,
         ReplicaView replicas,
@@ -50,14 +54,16 @@ record ClusterHealth(
                         connection.call(new Command.Metrics()), MetricsReport.class);
         List<NodeAnswer> nodes = askNodes(connection, cluster);
         ReplicaView replicas = replicas(cluster, nodes);
+        Optional<JsonObject> reply = askVerdict(connection, cluster, nodes);
         HealthReport verdict =
-                askVerdict(connection, cluster, nodes)
+                reply.map(json -> ReportJson.read(json, HealthReport.class))
                         .orElseGet(
                                 () ->
                                         EarlierReleaseHealth.of(
                                                 connection, cluster, nodes, replicas));
         return new ClusterHealth(
                 plus(verdict, unreachable(nodes, verdict)),
+                reply.flatMap(ClusterHealth::levelsIn),
                 nodes,
                 cluster.draining(),
                 replicas == null ? null : replicas.asOf(verdict),
@@ -65,13 +71,13 @@ record ClusterHealth(
     }
 
     /** During an upgrade, another node may be able to make the check. */
-    private static Optional<HealthReport> askVerdict(
+    private static Optional<JsonObject> askVerdict(
             ServerConnection connection, MetricsReport cluster, List<NodeAnswer> nodes) {
         Reply reply = connection.ask(new Command.Health());
         if (reply instanceof Reply.Err err && err.code() != ErrorCode.NO_COMMAND) {
             throw ServerConnection.refused(err);
         }
-        Optional<HealthReport> verdict = verdictIn(reply);
+        Optional<JsonObject> verdict = verdictIn(reply);
         for (NodeAnswer node : nodes) {
             if (verdict.isEmpty() && node.view() != null && node.id() != cluster.id()) {
                 WalrusClient other =
@@ -88,12 +94,15 @@ record ClusterHealth(
     }
 
     /** Empty if the reply has no verdict, as from an earlier release. */
-    static Optional<HealthReport> verdictIn(Reply reply) {
+    static Optional<JsonObject> verdictIn(Reply reply) {
         return reply instanceof Reply.Json json
                 ? Optional.of(ServerConnection.json(json))
                         .filter(report -> report.containsKey("verdict"))
-                        .map(report -> ReportJson.read(report, HealthReport.class))
                 : Optional.empty();
+    }
+
+    static Optional<JsonObject> levelsIn(JsonObject verdict) {
+        return Optional.ofNullable(verdict.getJsonObject("feature_level"));
     }
 
     /** Adds reasons, and takes the worst verdict among all of them. */
@@ -231,7 +240,8 @@ record ClusterHealth(
                         answers.add(
                                 new NodeAnswer(
                                         id,
-                                        cluster.nodes().get(id).clientAddr(),
+                                        TextTable.unknownIfEmpty(
+                                                cluster.nodes().get(id).clientAddr()),
                                         ServerConnection.await(view))));
         return answers;
     }

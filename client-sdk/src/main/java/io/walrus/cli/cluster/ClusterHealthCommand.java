@@ -1,11 +1,11 @@
 package io.walrus.cli.cluster;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
-import io.walrus.report.FeatureLevels;
 import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
@@ -99,7 +99,7 @@ final class ClusterHealthCommand extends ServerCommand implements Callable<Integ
                 List<HealthReport.Reason> reasons,
                 Optional<Long> partitions,
                 @OmitEmpty List<Integer> partlyChecked,
-                Optional<FeatureLevels> featureLevel,
+                Optional<JsonObject> featureLevel,
                 @OmitEmpty List<String> notes,
                 @OmitEmpty List<String> warnings,
                 Optional<ClusterBalance> rebalance,
@@ -118,7 +118,7 @@ final class ClusterHealthCommand extends ServerCommand implements Callable<Integ
                         Optional.of(verdict.partitions())
                                 .filter(count -> count != verdict.topics()),
                         verdict.partlyChecked(),
-                        verdict.featureLevel(),
+                        health.levels(),
                         verdict.notes(),
                         health.warnings(),
                         Optional.of(health.balance()).filter(ClusterBalance::hasWork),

@@ -6,6 +6,7 @@ import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
+import io.walrus.report.ReportJson;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -57,6 +58,7 @@ final class ClusterInfoCommand extends ServerCommand implements Runnable {
             table.row("kafka bootstrap", String.join(",", kafka));
         }
         ClusterHealth.verdictIn(connect().ask(new Command.Health()))
+                .map(json -> ReportJson.read(json, HealthReport.class))
                 .ifPresent(
                         verdict -> {
                             verdict.featureLevel()

@@ -76,8 +76,8 @@ final class ClusterNodesCommand extends ServerCommand implements Runnable {
                             Arrays.asList(
                                     id,
                                     ClusterCommand.roleOf(cluster, id, role(cluster, id)),
-                                    nodes.get(id).clientAddr(),
-                                    nodes.get(id).addr(),
+                                    TextTable.unknownIfEmpty(nodes.get(id).clientAddr()),
+                                    TextTable.unknownIfEmpty(nodes.get(id).addr()),
                                     replicated == null ? null : replicated.index()));
             optional.values().forEach(column -> row.add(column.apply(id).orElse(null)));
             table.row(row.toArray());

@@ -13,7 +13,6 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.report.FeatureLevels;
-import io.walrus.report.HealthReport;
 import io.walrus.report.ReportJson;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +51,8 @@ final class ClusterUpgradeCommand extends ServerCommand implements Runnable {
     @Override
     public void run() {
         ServerConnection connection = connect();
-        FeatureLevels levels = levelsOf(connection);
+        JsonObject before = levelsOf(connection);
+        FeatureLevels levels = ReportJson.read(before, FeatureLevels.class);
         int target = targetIn(levels);
         boolean isJson = output.format() == OutputFormat.JSON;
         boolean isUpgraded = false;
@@ -63,25 +63,24 @@ final class ClusterUpgradeCommand extends ServerCommand implements Runnable {
             isUpgraded = upgrade(root(), connection, levels, target);
         } finally {
             if (isJson) {
-                FeatureLevels now = isUpgraded ? levelsOf(connection) : levels;
-                JsonObject json = ReportJson.write(now).put("target", target);
-                root().writeLine(json.put("upgraded", isUpgraded).encode());
+                JsonObject now = isUpgraded ? levelsOf(connection) : before;
+                root().writeLine(now.put("target", target).put("upgraded", isUpgraded).encode());
             }
         }
     }
 
-    private static FeatureLevels levelsOf(ServerConnection connection) {
+    private static JsonObject levelsOf(ServerConnection connection) {
         Reply reply = connection.ask(new Command.Health());
         if (reply instanceof Reply.Err err && err.code() != ErrorCode.NO_COMMAND) {
             throw ServerConnection.refused(err);
         }
-        HealthReport verdict =
+        JsonObject verdict =
                 ClusterHealth.verdictIn(reply)
                         .orElseThrow(
                                 () ->
                                         refused(
                                                 "this node runs an earlier release; restart every node with the new version first"));
-        return verdict.featureLevel()
+        return ClusterHealth.levelsIn(verdict)
                 .orElseThrow(() -> refused("this node is starting or stopping; try again"));
     }
 

@@ -30,6 +30,11 @@ public final class TextTable {
         return column(heading, HorizontalAlign.RIGHT);
     }
 
+    /** Returns the cell for a text that is empty if it was not reported. */
+    public static @Nullable String unknownIfEmpty(String text) {
+        return text.isEmpty() ? null : text;
+    }
+
     /** A row; null is a cell about which nothing is known. */
     public TextTable row(@Nullable Object... cells) {
         String[] texts = new String[cells.length];

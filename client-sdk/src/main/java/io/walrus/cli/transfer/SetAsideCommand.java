@@ -2,6 +2,7 @@ package io.walrus.cli.transfer;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.Subcommand;
@@ -60,6 +61,9 @@ public final class SetAsideCommand extends Subcommand.Parent {
     abstract static class OnCopies extends ServerCommand implements Runnable {
         ServerConnection connection;
 
+        /** The copies as the node sent them, with any keys of a later release. */
+        JsonArray rows;
+
         /** Connects, and returns the node's copies of a topic, or of all topics for null. */
         List<Copy> copiesOf(@Nullable String topic) {
             CommandLine command = commandLine();
@@ -69,10 +73,13 @@ public final class SetAsideCommand extends Subcommand.Parent {
                             : WalrusCommand.topicOrPartition(command, topic);
             connection = connectToOneNode();
             var copies = new ArrayList<Copy>();
+            rows = new JsonArray();
             SetAsideList page;
             do {
                 var request = new SetAsideRequest.ListSetAside(topics, copies.size());
-                page = ServerConnection.report(connection.call(request), SetAsideList.class);
+                JsonObject json = ServerConnection.json((Reply.Json) connection.call(request));
+                rows.addAll(json.getJsonArray("copies"));
+                page = ReportJson.read(json, SetAsideList.class);
                 copies.addAll(page.copies());
             } while (copies.size() < page.count());
             return copies;
@@ -96,9 +103,7 @@ public final class SetAsideCommand extends Subcommand.Parent {
         public void run() {
             List<Copy> copies = copiesOf(topic);
             if (output.format() == OutputFormat.JSON) {
-                root().writeLine(
-                                new JsonArray(copies.stream().map(ReportJson::write).toList())
-                                        .encode());
+                root().writeLine(rows.encode());
             } else if (copies.isEmpty()) {
                 root().note(nothingOf(topic));
             } else {

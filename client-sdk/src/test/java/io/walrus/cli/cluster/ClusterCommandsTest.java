@@ -52,6 +52,25 @@ class ClusterCommandsTest extends CliAtServer {
     }
 
     @Test
+    void addressThatIsNotReportedIsShownAsUnknown() {
+        String json = ((Reply.Json) metrics(1, 1, "", "")).text().replace("client_addr", "other");
+        useServer(request -> new Reply.Json(json));
+
+        assertThat(run("cluster", "nodes").out()).containsPattern("leader +- +127");
+    }
+
+    @Test
+    void jsonKeepsTheKeysOfALaterRelease() {
+        String json =
+                """
+                {"verdict":"healthy","feature_level":{"current":9,"later":1}}""";
+        useServer(request -> new Reply.Json(request instanceof Command.Metrics ? "{}" : json));
+
+        assertThat(run("cluster", "health", "-o", "json").out()).contains("\"later\":1");
+        assertThat(run("cluster", "upgrade", "-o", "json").out()).contains("\"later\":1");
+    }
+
+    @Test
     void jsonIsTheReplyAsItCame() {
         useServer(request -> new Reply.Json("{\"id\": 1}"));
 

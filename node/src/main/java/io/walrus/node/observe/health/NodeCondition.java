@@ -6,10 +6,12 @@ import io.walrus.node.task.Stalls;
 import io.walrus.protocol.HealthCode;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
+import io.walrus.report.ReportJson.Required;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -86,24 +88,28 @@ public record NodeCondition(
 
     /** The reply to another node's HEALTH. */
     private record Report(
-            int id,
-            int metadataLeader,
-            boolean hasLease,
-            long laggingSegments,
-            List<Fault> faults,
+            @Required int id,
+            @Required int metadataLeader,
+            @Required boolean hasLease,
+            @Required long laggingSegments,
+            @Required List<Fault> faults,
             int featureLevel,
             List<String> waitingForUpgrade,
             int setAsideSegments) {}
 
     /** The code is text, because a later release may send one that this node does not know. */
-    private record Fault(String code, long count, String topic, String detail) {
+    private record Fault(String code, OptionalLong count, String topic, String detail) {
         static Fault of(HealthReason fault) {
-            return new Fault(fault.code().label(), fault.count(), fault.topic(), fault.detail());
+            return new Fault(
+                    fault.code().label(),
+                    OptionalLong.of(fault.count()),
+                    fault.topic(),
+                    fault.detail());
         }
 
         HealthReason on(int node) {
             return HealthCode.labelled(code)
-                    .map(known -> new HealthReason(known, node, count, topic, detail))
+                    .map(known -> new HealthReason(known, node, count.orElseThrow(), topic, detail))
                     .orElseGet(() -> HealthReason.of(HealthCode.OTHER, node, code));
         }
     }
@@ -138,16 +144,18 @@ public record NodeCondition(
 
     /** Reads what a release without HEALTH reports in its METRICS. */
     public static NodeCondition fromMetrics(JsonObject json) {
+        record Sender(@Required int id) {}
+        int id = ReportJson.read(json, Sender.class).id();
         MetricsReport node = ReportJson.read(json, MetricsReport.class);
         List<HealthReason> faults = new ArrayList<>();
         if (node.host().diskFull().orElse(false)) {
-            faults.add(HealthReason.of(HealthCode.DISK_FULL, node.id()));
+            faults.add(HealthReason.of(HealthCode.DISK_FULL, id));
         }
         var stalls = node.stalled().longest().stream().map(NodeCondition::stallIn).toList();
-        faults.addAll(LocalFaults.ofStalls(node.id(), stalls));
+        faults.addAll(LocalFaults.ofStalls(id, stalls));
         long lagging = node.replicas().map(MetricsReport.Replicas::laggingSegments).orElse(0L);
         return new NodeCondition(
-                node.id(), node.currentLeader(), node.hasLeader(), lagging, faults, false);
+                id, node.currentLeader(), node.hasLeader(), lagging, faults, false);
     }
 
     private static Stalls.Stall stallIn(MetricsReport.Stall row) {

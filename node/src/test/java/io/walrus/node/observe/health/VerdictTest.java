@@ -1,6 +1,7 @@
 package io.walrus.node.observe.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
@@ -138,6 +139,18 @@ final class VerdictTest {
                 .containsExactly(
                         HealthCode.SEAL_STALLED, HealthCode.DISK_FULL, HealthCode.TOO_FEW_REPLICAS);
         assertThat(verdict.partlyChecked()).containsExactly(2);
+    }
+
+    @Test
+    void replyWithoutARequiredKeyIsRejected() {
+        for (String key :
+                List.of("id", "metadata_leader", "has_lease", "lagging_segments", "faults")) {
+            var json = new JsonObject(node(2).toJson());
+            json.remove(key);
+            assertThatThrownBy(() -> NodeCondition.fromJson(json)).hasMessageContaining(key);
+        }
+        assertThatThrownBy(() -> NodeCondition.fromMetrics(new JsonObject()))
+                .hasMessageContaining("'id'");
     }
 
     @Test
