@@ -194,17 +194,14 @@ final class BatchSource {
     private Future<FoundEntries> fetchFrom(Place place) {
         return client.fetch(topic, place.segment(), place.offset())
                 .compose(
-                        found ->
-                                found.map(
-                                                entry ->
-                                                        Future.succeededFuture(
-                                                                FoundEntries.of(
-                                                                        List.of(entry),
-                                                                        new Place(
-                                                                                place.segment(),
-                                                                                entry
-                                                                                        .nextOffset()))))
-                                        .orElseGet(() -> afterTheLast(place)));
+                        found -> {
+                            if (found.isEmpty()) {
+                                return afterTheLast(place);
+                            }
+                            var next = new Place(place.segment(), found.get().nextOffset());
+                            return Future.succeededFuture(
+                                    FoundEntries.of(List.of(found.get()), next));
+                        });
     }
 
     private Future<FoundEntries> afterTheLast(Place place) {

@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -188,17 +189,12 @@ final class GroupRequests {
     private Future<List<TakenEntry>> take(
             Incarnation ids, GroupCommand.Take take, boolean asRecords) {
         int partition = Partition.of(take.topic()).index();
+        Function<Buffer, TakenEntry> decode = one -> TakenEntry.of(one, asRecords, partition, ids);
         return ask(ids, asRecords ? new GroupCommand.TakeRecords(take) : take)
                 .map(
                         reply ->
                                 reply instanceof Reply.Entries some
-                                        ? some.entries().stream()
-                                                .map(
-                                                        one ->
-                                                                TakenEntry.of(
-                                                                        one, asRecords, partition,
-                                                                        ids))
-                                                .toList()
+                                        ? some.entries().stream().map(decode).toList()
                                         : List.of());
     }
 

@@ -111,16 +111,13 @@ public final class TopicGroup {
         }
         return client.send(stateCommand())
                 .compose(
-                        reply ->
-                                done(
-                                        hasNoSettingsToKeep(reply)
-                                                ? asGiven
-                                                : settingsCommand(
-                                                        given.completedFrom(
-                                                                json(
-                                                                        accepted(
-                                                                                stateCommand(),
-                                                                                reply))))));
+                        reply -> {
+                            if (hasNoSettingsToKeep(reply)) {
+                                return done(asGiven);
+                            }
+                            var current = json(accepted(stateCommand(), reply));
+                            return done(settingsCommand(given.completedFrom(current)));
+                        });
     }
 
     /** Retention may have removed the offset since the group was created, which must not matter. */

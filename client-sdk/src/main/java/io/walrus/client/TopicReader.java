@@ -126,17 +126,14 @@ public final class TopicReader implements ReadStream<Entry> {
                                     new TreeSet<>(options.getEnds().keySet())));
         }
         var ends = new LinkedHashMap<PartitionReader, Place>();
-        options.getEnds()
-                .forEach(
-                        (index, end) ->
-                                ends.put(
-                                        index == named.index()
-                                                ? named
-                                                : open(
-                                                        new Partition(topic, index).name(),
-                                                        0,
-                                                        options),
-                                        end));
+        for (var end : options.getEnds().entrySet()) {
+            int index = end.getKey();
+            ends.put(
+                    index == named.index()
+                            ? named
+                            : open(new Partition(topic, index).name(), 0, options),
+                    end.getValue());
+        }
         return new RangeReads(stream, vertx, named, ends);
     }
 

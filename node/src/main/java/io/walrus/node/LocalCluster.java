@@ -86,17 +86,13 @@ public final class LocalCluster {
     }
 
     private static Future<WalrusNode> start(WalrusNode node) {
-        return node.start()
-                .recover(
-                        failure ->
-                                Future.failedFuture(
-                                        new IllegalStateException(
-                                                "node %d: %s"
-                                                        .formatted(
-                                                                node.options().nodeId(),
-                                                                StartFailure.explain(
-                                                                        failure, node.options())),
-                                                failure)));
+        return node.start().recover(failure -> Future.failedFuture(explained(failure, node)));
+    }
+
+    private static IllegalStateException explained(Throwable failure, WalrusNode node) {
+        String reason = StartFailure.explain(failure, node.options());
+        return new IllegalStateException(
+                "node %d: %s".formatted(node.options().nodeId(), reason), failure);
     }
 
     /** Returns the nodes, ordered by id. */

@@ -66,19 +66,12 @@ public record Delegation(String coordinator, Cursor cursor, int segment, long nu
     /** Returns all delegations to a coordinator, including those whose topic was deleted. */
     public static List<Delegation> allTo(TopicMetadata coordinator) {
         var all = new ArrayList<Delegation>();
-        coordinator
-                .namedCursors()
-                .forEach(
-                        (key, stored) -> {
-                            String[] words = key.split(" ", 3);
-                            var cursor = new Cursor(words[0], Long.parseLong(words[1]), words[2]);
-                            all.add(
-                                    new Delegation(
-                                            coordinator.name(),
-                                            cursor,
-                                            stored.segment(),
-                                            stored.offset()));
-                        });
+        for (var named : coordinator.namedCursors().entrySet()) {
+            String[] words = named.getKey().split(" ", 3);
+            var cursor = new Cursor(words[0], Long.parseLong(words[1]), words[2]);
+            var stored = named.getValue();
+            all.add(new Delegation(coordinator.name(), cursor, stored.segment(), stored.offset()));
+        }
         return all;
     }
 

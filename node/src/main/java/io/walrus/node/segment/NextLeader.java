@@ -5,6 +5,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -29,17 +30,13 @@ public final class NextLeader {
 
     private static CompletionStage<Outcome> chosen(
             MetadataService metadata, Supplier<CompletionStage<Outcome>> choose, int choicesLeft) {
+        Function<Boolean, CompletionStage<Outcome>> chooseAgain =
+                seen -> chosen(metadata, choose, choicesLeft - 1);
         return choose.get()
                 .thenCompose(
                         outcome ->
                                 isOutdated(outcome) && choicesLeft > 1
-                                        ? metadata.catchUp()
-                                                .thenCompose(
-                                                        seen ->
-                                                                chosen(
-                                                                        metadata,
-                                                                        choose,
-                                                                        choicesLeft - 1))
+                                        ? metadata.catchUp().thenCompose(chooseAgain)
                                         : CompletableFuture.completedStage(outcome));
     }
 

@@ -63,16 +63,11 @@ final class ScramUsersApi {
             return result.setErrorCode(Errors.RESOURCE_NOT_FOUND.code())
                     .setErrorMessage("the tokens file has no SCRAM user with this name");
         }
-        user.verifiers()
-                .forEach(
-                        (mechanism, verifier) ->
-                                result.credentialInfos()
-                                        .add(
-                                                new CredentialInfo()
-                                                        .setMechanism(
-                                                                ScramExchange.ofKafka(mechanism)
-                                                                        .type())
-                                                        .setIterations(verifier.iterations())));
+        for (var verifier : user.verifiers().entrySet()) {
+            var info = new CredentialInfo().setIterations(verifier.getValue().iterations());
+            info.setMechanism(ScramExchange.ofKafka(verifier.getKey()).type());
+            result.credentialInfos().add(info);
+        }
         return result;
     }
 }

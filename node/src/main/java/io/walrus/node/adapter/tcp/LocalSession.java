@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.tcp;
 
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -69,23 +70,18 @@ final class LocalSession {
             Context context, Future<ProtocolVerticle.Services> services, ProtocolOptions options) {
         this.context = context;
         this.options = options;
-        services.onComplete(
-                opened ->
-                        context.runOnContext(
-                                turn -> {
-                                    refusing = opened.failed();
-                                    memory = opened.failed() ? null : opened.result().memory();
-                                    dispatcher =
-                                            opened.failed()
-                                                    ? null
-                                                    : new RequestDispatcher(
-                                                            context,
-                                                            opened.result(),
-                                                            new AccessGate(AccessRules::open),
-                                                            false);
-                                    finished.future().onComplete(done -> closeMemory());
-                                    takeArrived();
-                                }));
+        services.onComplete(opened -> context.runOnContext(turn -> attach(opened)));
+    }
+
+    private void attach(AsyncResult<ProtocolVerticle.Services> opened) {
+        refusing = opened.failed();
+        if (opened.succeeded()) {
+            memory = opened.result().memory();
+            var gate = new AccessGate(AccessRules::open);
+            dispatcher = new RequestDispatcher(context, opened.result(), gate, false);
+        }
+        finished.future().onComplete(done -> closeMemory());
+        takeArrived();
     }
 
     private void closeMemory() {

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -154,18 +155,11 @@ final class WholeTopicGroups {
     /** Apart from the beginning, a place means something different in each partition. */
     private void checkStart(GroupCommand.Set set, List<TopicMetadata> partitions) {
         ClusterMetadata view = metadata.view();
-        boolean exists =
-                partitions.stream()
-                        .allMatch(
-                                partition ->
-                                        view.topic(
-                                                                new GroupTopic(
-                                                                                partition.id(),
-                                                                                set.group())
-                                                                        .name())
-                                                        .isPresent()
-                                                || InheritedGroups.includes(
-                                                        view, partition, set.group()));
+        Predicate<TopicMetadata> hasGroup =
+                partition ->
+                        view.topic(new GroupTopic(partition.id(), set.group()).name()).isPresent()
+                                || InheritedGroups.includes(view, partition, set.group());
+        boolean exists = partitions.stream().allMatch(hasGroup);
         if (!exists && (set.segment() != 1 || set.offset() != 0)) {
             throw new RefusedException(
                     ErrorCode.BAD_REQUEST,

@@ -58,22 +58,17 @@ public final class OptionVariables {
     private static Stream<String> overridden(Map<String, String> environment) {
         return Arrays.stream(NodeOption.values())
                 .map(NodeOption::variables)
-                .filter(
-                        names ->
-                                names.stream()
-                                                .map(
-                                                        name ->
-                                                                environment
-                                                                        .getOrDefault(name, "")
-                                                                        .strip())
-                                                .filter(text -> !text.isEmpty())
-                                                .distinct()
-                                                .count()
-                                        > 1)
+                .filter(names -> disagree(names, environment))
                 .map(
                         names ->
                                 "ignoring %s, because %s is set too"
                                         .formatted(names.get(1), names.get(0)));
+    }
+
+    private static boolean disagree(List<String> names, Map<String, String> environment) {
+        Stream<String> texts =
+                names.stream().map(name -> environment.getOrDefault(name, "").strip());
+        return texts.filter(text -> !text.isEmpty()).distinct().count() > 1;
     }
 
     private static Stream<String> misspelled(

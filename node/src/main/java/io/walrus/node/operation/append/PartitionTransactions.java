@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -215,17 +216,13 @@ public final class PartitionTransactions implements Participants.Kind {
 
     /** Answers another node's TXOPEN, which may know of the seal before this one. */
     public CompletionStage<List<Open>> unfinishedIn(TopicMetadata topic, int number) {
-        return number < topic.lastSegment().number()
-                ? handovers.unfinishedIn(topic, number, true)
-                : metadata.catchUp()
-                        .thenCompose(
-                                isCurrent ->
-                                        handovers.unfinishedIn(
-                                                StoredTopic.of(topic)
-                                                        .knownIn(metadata.view())
-                                                        .orElse(topic),
-                                                number,
-                                                true));
+        if (number < topic.lastSegment().number()) {
+            return handovers.unfinishedIn(topic, number, true);
+        }
+        Supplier<TopicMetadata> latest =
+                () -> StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic);
+        return metadata.catchUp()
+                .thenCompose(isCurrent -> handovers.unfinishedIn(latest.get(), number, true));
     }
 
     void onChange(ViewChange change) {

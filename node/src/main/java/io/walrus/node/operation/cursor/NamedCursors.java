@@ -132,14 +132,9 @@ public final class NamedCursors {
                             if (at.isEmpty()) {
                                 return ifEnded.get();
                             }
-                            return settled(
-                                    at.filter(place -> !place.equals(to))
-                                            .map(
-                                                    place ->
-                                                            movedBack(
-                                                                    held.cursor().name(),
-                                                                    place,
-                                                                    to)));
+                            String name = held.cursor().name();
+                            var elsewhere = at.filter(place -> !place.equals(to));
+                            return settled(elsewhere.map(place -> movedBack(name, place, to)));
                         })
                 .exceptionallyCompose(
                         failure ->

@@ -168,20 +168,15 @@ public final class OffsetsState {
     /** Returns the existing topics in which each group has committed offsets. */
     public synchronized Map<String, List<String>> topicsByGroup(ClusterMetadata view) {
         var all = new LinkedHashMap<String, List<String>>();
-        groups.forEach(
-                (name, group) ->
-                        all.put(
-                                name,
-                                group.offsetsByTopic.entrySet().stream()
-                                        .filter(
-                                                topic ->
-                                                        topic.getValue().values().stream()
-                                                                .anyMatch(
-                                                                        offset ->
-                                                                                !offset.isDeletedIn(
-                                                                                        view)))
-                                        .map(Map.Entry::getKey)
-                                        .toList()));
+        for (var group : groups.entrySet()) {
+            var topics = new ArrayList<String>();
+            for (var topic : group.getValue().offsetsByTopic.entrySet()) {
+                if (topic.getValue().values().stream().anyMatch(one -> !one.isDeletedIn(view))) {
+                    topics.add(topic.getKey());
+                }
+            }
+            all.put(group.getKey(), List.copyOf(topics));
+        }
         return all;
     }
 

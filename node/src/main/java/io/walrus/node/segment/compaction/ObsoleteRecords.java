@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.LongUnaryOperator;
 
@@ -99,14 +100,12 @@ final class ObsoleteRecords {
                     keep(spansByFirstBit.floorEntry(bit).getValue(), bit);
                     scanner.giveWay();
                 };
+        Function<List<SegmentMetadata>, CompletionStage<Void>> scan =
+                some -> scanner.forEach(some, one -> scanner.scan(one, keys.of(one)));
         return scanner.repeat(
                 () ->
-                        scanner.forEach(dirty, one -> scanner.scan(one, keys.of(one)))
-                                .thenCompose(
-                                        mapped ->
-                                                scanner.forEach(
-                                                        clean,
-                                                        one -> scanner.scan(one, keys.of(one))))
+                        scan.apply(dirty)
+                                .thenCompose(mapped -> scan.apply(clean))
                                 .thenCompose(
                                         marked ->
                                                 scanner.onWorker(() -> map.nextSlice(keepLatest))));

@@ -204,15 +204,7 @@ public final class RetentionMonitor {
         StoredTopic stored = StoredTopic.of(topic.get());
         return CompletableFuture.completedStage(stored)
                 .thenCompose(trimmed::free)
-                .thenCompose(
-                        freed ->
-                                stored.knownIn(metadata.view())
-                                        .filter(this::hasPlan)
-                                        .map(this::apply)
-                                        .orElseGet(
-                                                () ->
-                                                        CompletableFuture.completedStage(
-                                                                Long.MAX_VALUE)))
+                .thenCompose(freed -> applyIfPlanned(stored))
                 .handle(
                         (nextMillis, failure) -> {
                             boolean isUnfinished =
@@ -223,6 +215,12 @@ public final class RetentionMonitor {
                             due.endCheck(name, isUnfinished ? 0 : nextMillis);
                             return null;
                         });
+    }
+
+    private CompletionStage<Long> applyIfPlanned(StoredTopic stored) {
+        Optional<TopicMetadata> topic = stored.knownIn(metadata.view()).filter(this::hasPlan);
+        return topic.map(this::apply)
+                .orElseGet(() -> CompletableFuture.completedStage(Long.MAX_VALUE));
     }
 
     /** Completes with the time of the next check. */

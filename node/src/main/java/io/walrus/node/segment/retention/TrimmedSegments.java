@@ -111,6 +111,8 @@ final class TrimmedSegments {
                 || topic.openSegment().filter(self::opened).isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
+        Runnable freeLater =
+                () -> scheduler.schedule(HANDOVER_MILLIS, () -> free(StoredTopic.of(topic)));
         return sizes.of(topic)
                 .thenAccept(
                         known -> {
@@ -118,15 +120,7 @@ final class TrimmedSegments {
                                     == start.offset()) {
                                 var unused =
                                         rollover.start(StoredSegment.of(topic, last.number()))
-                                                .thenRun(
-                                                        () ->
-                                                                scheduler.schedule(
-                                                                        HANDOVER_MILLIS,
-                                                                        () ->
-                                                                                free(
-                                                                                        StoredTopic
-                                                                                                .of(
-                                                                                                        topic))));
+                                                .thenRun(freeLater);
                             }
                         });
     }

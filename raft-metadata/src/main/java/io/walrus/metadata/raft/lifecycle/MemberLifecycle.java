@@ -3,7 +3,11 @@ package io.walrus.metadata.raft.lifecycle;
 import io.vertx.core.Vertx;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.metadata.raft.ClusterReplacedException;
+import io.walrus.metadata.raft.CopiedDirectoryException;
 import io.walrus.metadata.raft.MetadataStartException;
+import io.walrus.metadata.raft.NodeRemovedException;
+import io.walrus.metadata.raft.OutdatedDirectoryException;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.SecondClusterException;
 import io.walrus.metadata.raft.classpath.HostLibraries;
@@ -22,6 +26,7 @@ import io.walrus.metadata.raft.storage.MemberDirectory;
 import io.walrus.metadata.raft.storage.StoreIdentity;
 import io.walrus.metadata.raft.transport.Hello;
 import io.walrus.metadata.raft.transport.MemberPort;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -335,12 +340,12 @@ public final class MemberLifecycle {
                 started.raftNode.readRegistrations(witness::logged);
                 store.loaded(started.raftNode.lastLogIndex());
             } catch (MetadataStartException e) {
-                throw failure.isCompletedExceptionally() ? MemberFailures.withCause(e, failure) : e;
+                throw failure.isCompletedExceptionally() ? withCause(e, failure) : e;
             } finally {
                 starting = false;
             }
             if (failure.isCompletedExceptionally()) {
-                throw MemberFailures.withCause(
+                throw withCause(
                         new MetadataStartException("this member failed during startup"), failure);
             }
             keepIn(started, booted);
@@ -500,7 +505,7 @@ public final class MemberLifecycle {
     }
 
     private void end(Throwable cause) {
-        MemberFailures.log(options.nodeId(), cause);
+        logFailure(options.nodeId(), cause);
         ClusterMember running = member;
         if (running != null) {
             executor.execute(running.lease::stop);
@@ -590,6 +595,36 @@ public final class MemberLifecycle {
                     System.Logger.Level.WARNING,
                     "Cannot clean up after a failed start: {0}",
                     e.toString());
+        }
+    }
+
+    /** Logs an expected cause as one line, and any other with its stack trace. */
+    private static void logFailure(int nodeId, Throwable cause) {
+        if (cause instanceof NodeRemovedException
+                || cause instanceof SecondClusterException
+                || cause instanceof CopiedDirectoryException
+                || cause instanceof OutdatedDirectoryException
+                || cause instanceof ClusterReplacedException
+                || cause instanceof MetadataStartException) {
+            LOG.log(System.Logger.Level.WARNING, cause.getMessage());
+            return;
+        }
+        LOG.log(
+                System.Logger.Level.ERROR,
+                "the metadata member of node " + nodeId + " is stopping after a failure",
+                cause);
+    }
+
+    /** Adds the storage's own failure, which the library leaves out of a failed start. */
+    private static MetadataStartException withCause(
+            MetadataStartException start, CompletableFuture<Void> failure) {
+        try {
+            failure.join();
+            return start;
+        } catch (CompletionException e) {
+            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+            return new MetadataStartException(
+                    start.getMessage() + ": " + cause.getMessage(), cause);
         }
     }
 }

@@ -108,20 +108,14 @@ final class ConfigApis {
             List<ConfigValue> values,
             DescribeConfigsRequestData data) {
         List<String> keys = resource.configurationKeys();
-        return resultOf(resource, ApiError.NONE)
-                .setConfigs(
-                        values.stream()
-                                .filter(
-                                        value ->
-                                                keys == null
-                                                        || keys.isEmpty()
-                                                        || keys.contains(value.name()))
-                                .map(
-                                        value ->
-                                                value.toResult(
-                                                        data.includeSynonyms(),
-                                                        data.includeDocumentation()))
-                                .toList());
+        DescribeConfigsResult result = resultOf(resource, ApiError.NONE);
+        for (ConfigValue value : values) {
+            if (keys == null || keys.isEmpty() || keys.contains(value.name())) {
+                result.configs()
+                        .add(value.toResult(data.includeSynonyms(), data.includeDocumentation()));
+            }
+        }
+        return result;
     }
 
     private static DescribeConfigsResult resultOf(
@@ -216,15 +210,10 @@ final class ConfigApis {
         var data = request.data(IncrementalAlterConfigsRequestData.class);
         List<Change> changes = new ArrayList<>();
         for (var resource : data.resources()) {
-            List<Edit> edits =
-                    resource.configs().stream()
-                            .map(
-                                    edit ->
-                                            new Edit(
-                                                    edit.name(),
-                                                    edit.configOperation(),
-                                                    edit.value()))
-                            .toList();
+            var edits = new ArrayList<Edit>();
+            for (var edit : resource.configs()) {
+                edits.add(new Edit(edit.name(), edit.configOperation(), edit.value()));
+            }
             changes.add(new Change(resource.resourceType(), resource.resourceName(), edits, false));
         }
         return alter(request, changes, data.validateOnly())
