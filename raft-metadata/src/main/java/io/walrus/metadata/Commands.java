@@ -23,6 +23,7 @@ import io.walrus.metadata.MetadataCommand.SetReads;
 import io.walrus.metadata.MetadataCommand.SetReplicas;
 import io.walrus.metadata.MetadataCommand.SetRetention;
 import io.walrus.metadata.MetadataCommand.UndrainNode;
+import java.util.Optional;
 
 /**
  * Sends each command to the class that knows its rules. The state handed in already counts the
@@ -221,6 +222,12 @@ final class Commands {
             ClusterMetadata state, RefusalCode code, Object expected, Object found) {
         return new Transition(
                 state, new Outcome.Refused(code, String.valueOf(expected), String.valueOf(found)));
+    }
+
+    /** Like {@link #refused}, as the result of a check that is empty if it passes. */
+    static Optional<Transition> refusal(
+            ClusterMetadata state, RefusalCode code, Object expected, Object found) {
+        return Optional.of(refused(state, code, expected, found));
     }
 
     static void requireReplicas(int replicas) {

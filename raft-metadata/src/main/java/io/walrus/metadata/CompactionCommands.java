@@ -104,8 +104,7 @@ final class CompactionCommands {
                         .toList();
         return found.equals(command.inputs())
                 ? Optional.empty()
-                : Optional.of(
-                        Commands.refused(state, RefusalCode.WRONG_STATE, command.inputs(), found));
+                : Commands.refusal(state, RefusalCode.WRONG_STATE, command.inputs(), found);
     }
 
     private static Optional<Transition> checkOutput(
@@ -117,12 +116,11 @@ final class CompactionCommands {
                         && new HashSet<>(all).containsAll(output.parts());
         return keepsPlaces && output.records() <= records
                 ? Optional.empty()
-                : Optional.of(
-                        Commands.refused(
-                                state,
-                                RefusalCode.WRONG_COUNT,
-                                "at most " + records + " records, in the parts of the inputs",
-                                output.records() + " records in " + output.parts().size()));
+                : Commands.refusal(
+                        state,
+                        RefusalCode.WRONG_COUNT,
+                        "at most " + records + " records, in the parts of the inputs",
+                        output.records() + " records in " + output.parts().size());
     }
 
     private static Optional<Transition> checkHolders(
@@ -131,12 +129,11 @@ final class CompactionCommands {
         long members = holders.stream().distinct().filter(holder -> holder.isIn(state)).count();
         return members == holders.size() && members >= majority
                 ? Optional.empty()
-                : Optional.of(
-                        Commands.refused(
-                                state,
-                                RefusalCode.INVALID_REPLICAS,
-                                "at least " + majority + " different stores, all of members",
-                                holders));
+                : Commands.refusal(
+                        state,
+                        RefusalCode.INVALID_REPLICAS,
+                        "at least " + majority + " different stores, all of members",
+                        holders);
     }
 
     /**

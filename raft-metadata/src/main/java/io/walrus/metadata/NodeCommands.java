@@ -107,21 +107,15 @@ final class NodeCommands {
             ClusterMetadata state, int nodeId, String storeId, long boot) {
         NodeMetadata node = state.nodes().get(nodeId);
         if (node == null) {
-            return Optional.of(
-                    Commands.refused(
-                            state,
-                            RefusalCode.UNKNOWN_NODE,
-                            "node " + nodeId,
-                            state.nodes().keySet()));
+            return Commands.refusal(
+                    state, RefusalCode.UNKNOWN_NODE, "node " + nodeId, state.nodes().keySet());
         }
         if (!node.storeId().equals(storeId)) {
-            return Optional.of(
-                    Commands.refused(state, RefusalCode.STORE_MISMATCH, storeId, node.storeId()));
+            return Commands.refusal(state, RefusalCode.STORE_MISMATCH, storeId, node.storeId());
         }
         return node.boot() == boot
                 ? Optional.empty()
-                : Optional.of(
-                        Commands.refused(state, RefusalCode.TOO_LATE, "boot " + boot, node.boot()));
+                : Commands.refusal(state, RefusalCode.TOO_LATE, "boot " + boot, node.boot());
     }
 
     static Transition remove(ClusterMetadata state, RemoveNode command) {

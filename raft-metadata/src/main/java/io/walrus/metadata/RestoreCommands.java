@@ -169,12 +169,11 @@ final class RestoreCommands {
                 || lost > command.lostSegments()
                 || state.nodes().isEmpty()) {
             String form = "%d partitions with %d lost segments";
-            return Optional.of(
-                    Commands.refused(
-                            state,
-                            RefusalCode.WRONG_STATE,
-                            form.formatted(command.partitions(), command.lostSegments()),
-                            form.formatted(staged.size(), lost)));
+            return Commands.refusal(
+                    state,
+                    RefusalCode.WRONG_STATE,
+                    form.formatted(command.partitions(), command.lostSegments()),
+                    form.formatted(staged.size(), lost));
         }
         return staged.values().stream()
                 .filter(partition -> !isOfWholeTopic(staged, partition))
@@ -239,14 +238,11 @@ final class RestoreCommands {
         String pending = state.restore().map(PendingRestore::backupId).orElse("");
         return state.restore().isPresent() && pending.equals(backupId)
                 ? Optional.empty()
-                : Optional.of(
-                        Commands.refused(
-                                state,
-                                RefusalCode.WRONG_STATE,
-                                "the restore of backup " + backupId,
-                                pending.isEmpty()
-                                        ? "none"
-                                        : "an unfinished restore of backup " + pending));
+                : Commands.refusal(
+                        state,
+                        RefusalCode.WRONG_STATE,
+                        "the restore of backup " + backupId,
+                        pending.isEmpty() ? "none" : "an unfinished restore of backup " + pending);
     }
 
     static boolean createsReservedTopic(ClusterMetadata state, MetadataCommand command) {

@@ -216,12 +216,11 @@ final class SegmentCommands {
             Optional<Transition> misplaced =
                     command.next().isPresent()
                             ? checkNext(state, topic, segment, command.next().get())
-                            : Optional.of(
-                                    Commands.refused(
-                                            state,
-                                            RefusalCode.INVALID_REPLICAS,
-                                            "a placement of the next segment",
-                                            "none"));
+                            : Commands.refusal(
+                                    state,
+                                    RefusalCode.INVALID_REPLICAS,
+                                    "a placement of the next segment",
+                                    "none");
             if (misplaced.isPresent()) {
                 return misplaced.get();
             }
@@ -239,12 +238,11 @@ final class SegmentCommands {
             ClusterMetadata state, int wanted, Placement placement) {
         Optional<Transition> misplaced = checkReplicas(state, wanted, placement);
         return misplaced.isEmpty() && state.isDraining(placement.leader())
-                ? Optional.of(
-                        Commands.refused(
-                                state,
-                                RefusalCode.NODE_DRAINING,
-                                "a leader that takes new segments",
-                                "node " + placement.leader() + ", which is draining"))
+                ? Commands.refusal(
+                        state,
+                        RefusalCode.NODE_DRAINING,
+                        "a leader that takes new segments",
+                        "node " + placement.leader() + ", which is draining")
                 : misplaced;
     }
 
@@ -266,30 +264,24 @@ final class SegmentCommands {
         List<Integer> replicas = placement.replicas();
         boolean listed = replicas.contains(placement.leader());
         if (!listed || new HashSet<>(replicas).size() != replicas.size()) {
-            return Optional.of(
-                    Commands.refused(
-                            state,
-                            RefusalCode.INVALID_REPLICAS,
-                            "leader " + placement.leader() + " once among its replicas",
-                            replicas));
+            return Commands.refusal(
+                    state,
+                    RefusalCode.INVALID_REPLICAS,
+                    "leader " + placement.leader() + " once among its replicas",
+                    replicas);
         }
         int fewest = Math.min(2, wanted);
         if (replicas.size() < fewest) {
-            return Optional.of(
-                    Commands.refused(
-                            state,
-                            RefusalCode.INVALID_REPLICAS,
-                            "at least " + fewest + " replicas",
-                            replicas));
+            return Commands.refusal(
+                    state,
+                    RefusalCode.INVALID_REPLICAS,
+                    "at least " + fewest + " replicas",
+                    replicas);
         }
         for (int replica : replicas) {
             if (!state.nodes().containsKey(replica)) {
-                return Optional.of(
-                        Commands.refused(
-                                state,
-                                RefusalCode.UNKNOWN_NODE,
-                                "node " + replica,
-                                state.nodes().keySet()));
+                return Commands.refusal(
+                        state, RefusalCode.UNKNOWN_NODE, "node " + replica, state.nodes().keySet());
             }
         }
         return Optional.empty();
@@ -300,12 +292,11 @@ final class SegmentCommands {
             ClusterMetadata state, SegmentMetadata segment, List<Replica> holders) {
         if (segment.isReplicated()
                 && holders.size() < Math.min(segment.ackQuorum(), state.nodes().size())) {
-            return Optional.of(
-                    Commands.refused(
-                            state,
-                            RefusalCode.INVALID_REPLICAS,
-                            "all entries on " + segment.ackQuorum() + " nodes",
-                            holders));
+            return Commands.refusal(
+                    state,
+                    RefusalCode.INVALID_REPLICAS,
+                    "all entries on " + segment.ackQuorum() + " nodes",
+                    holders);
         }
         return holders.stream()
                 .filter(holder -> !holder.isIn(state))

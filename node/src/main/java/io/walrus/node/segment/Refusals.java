@@ -122,6 +122,10 @@ public final class Refusals {
         return CompletableFuture.failedStage(new RefusedException(error));
     }
 
+    public static <T> CompletionStage<T> failed(ErrorCode code, String message) {
+        return failed(new Reply.Err(code, message));
+    }
+
     /**
      * A change of the metadata that was not applied.
      *

@@ -85,7 +85,7 @@ public final class Previews implements VerbTable.Feature {
 
     CompletionStage<Consequences> answer(TopicMetadata topic, PreviewCommand preview) {
         if (topic.isInternal()) {
-            return Refusals.failed(new Reply.Err(ErrorCode.BAD_TOPIC, topic.kind().whyReserved()));
+            return Refusals.failed(ErrorCode.BAD_TOPIC, topic.kind().whyReserved());
         }
         return Refusals.caughtUp(metadata)
                 .thenCompose(current -> of(StoredTopic.of(topic), preview.changes()));
@@ -108,8 +108,7 @@ public final class Previews implements VerbTable.Feature {
         try {
             return ofSettings(view, topic, changes);
         } catch (IllegalArgumentException invalid) {
-            return Refusals.failed(
-                    new Reply.Err(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage())));
+            return Refusals.failed(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage()));
         }
     }
 

@@ -139,8 +139,7 @@ public final class BackupReads {
                         isUpToDate ->
                                 isUpToDate
                                         ? namedCursors(topic)
-                                        : CompletableFuture.failedStage(
-                                                new RefusedException(Refusals.unreachable())))
+                                        : Refusals.failed(Refusals.unreachable()))
                 .thenCompose(positions -> describe(topic, positions, isExtended));
     }
 

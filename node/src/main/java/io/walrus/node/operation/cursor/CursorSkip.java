@@ -130,10 +130,9 @@ public final class CursorSkip {
             TopicMetadata topic, CursorPosition at, CursorPosition to) {
         if (to.compareTo(at) < 0) {
             return Refusals.failed(
-                    new Reply.Err(
-                            ErrorCode.CURSOR_BACK,
-                            "the shared cursor of %s is at %s and cannot move back to %s"
-                                    .formatted(topic.name(), at, to)));
+                    ErrorCode.CURSOR_BACK,
+                    "the shared cursor of %s is at %s and cannot move back to %s"
+                            .formatted(topic.name(), at, to));
         }
         return bounds.refusal(topic, to)
                 .thenCompose(NamedCursors::settled)

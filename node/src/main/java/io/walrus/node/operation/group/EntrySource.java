@@ -9,7 +9,6 @@ import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.operation.read.TopicReads;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -42,8 +41,7 @@ public interface EntrySource {
         return (from, entriesMax, bytesMax) -> {
             Optional<TopicMetadata> known = topic.knownIn(metadata.view());
             if (known.isEmpty()) {
-                return CompletableFuture.failedStage(
-                        new RefusedException(Reply.Err.unknownTopic(topic.name())));
+                return Refusals.failed(Reply.Err.unknownTopic(topic.name()));
             }
             // Unlike READ, a group passes a segment that was given up before its seal as empty.
             CursorPosition start = TopicReads.skipSealedEnds(known.get(), from);

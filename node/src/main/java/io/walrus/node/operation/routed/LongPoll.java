@@ -224,7 +224,7 @@ final class LongPoll {
 
         private CompletionStage<Boolean> look() {
             return waiters.isStopping()
-                    ? Refusals.failed(new Reply.Err(ErrorCode.STOPPING, "the node is stopping"))
+                    ? Refusals.failed(ErrorCode.STOPPING, "the node is stopping")
                     : probe.run(new EntryProbe.Check(wait, isForwarded, isLast));
         }
     }

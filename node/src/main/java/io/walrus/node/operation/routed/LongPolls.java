@@ -169,9 +169,8 @@ public final class LongPolls {
         }
         placeCount.addAndGet(-places);
         return Refusals.failed(
-                new Reply.Err(
-                        ErrorCode.BUSY,
-                        "this node has reached its limit of %d waiting requests; try again later"
-                                .formatted(PLACES_MAX)));
+                ErrorCode.BUSY,
+                "this node has reached its limit of %d waiting requests; try again later"
+                        .formatted(PLACES_MAX));
     }
 }

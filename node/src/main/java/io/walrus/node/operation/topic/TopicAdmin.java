@@ -148,10 +148,9 @@ public final class TopicAdmin {
     /** Catches up first, because another node may just have created, grown or deleted the topic. */
     private CompletionStage<Optional<TopicMetadata>> find(String topic) {
         if (!TopicName.isValid(topic) || !TopicKind.of(topic).mayHavePartitions()) {
-            return CompletableFuture.failedStage(
-                    new RefusedException(
-                            ErrorCode.BAD_TOPIC,
-                            "a topic's name must be 1-249 characters from A-Z a-z 0-9 . _ -, and must not be . or .. or start with __group.<number>."));
+            return Refusals.failed(
+                    ErrorCode.BAD_TOPIC,
+                    "a topic's name must be 1-249 characters from A-Z a-z 0-9 . _ -, and must not be . or .. or start with __group.<number>.");
         }
         return Refusals.caughtUp(metadata).thenApply(current -> metadata.view().topic(topic));
     }
@@ -202,10 +201,8 @@ public final class TopicAdmin {
     }
 
     private static CompletionStage<Boolean> contended(String topic) {
-        return CompletableFuture.failedStage(
-                new RefusedException(
-                        ErrorCode.BUSY,
-                        "other requests keep changing topic " + topic + "; try again"));
+        return Refusals.failed(
+                ErrorCode.BUSY, "other requests keep changing topic " + topic + "; try again");
     }
 
     private static void requireBetween(String what, int min, int count, int max) {
@@ -217,7 +214,6 @@ public final class TopicAdmin {
     }
 
     static <T> CompletionStage<T> badRequest(IllegalArgumentException invalid) {
-        return CompletableFuture.failedStage(
-                new RefusedException(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage())));
+        return Refusals.failed(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage()));
     }
 }

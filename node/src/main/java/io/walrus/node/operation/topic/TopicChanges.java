@@ -220,11 +220,9 @@ public final class TopicChanges {
     /** Applies the edits of CONFIG to the latest settings, which another node may have changed. */
     public CompletionStage<Void> configure(TopicMetadata topic, Map<String, String> edits) {
         if (topic.isInternal()) {
-            return CompletableFuture.failedStage(
-                    new RefusedException(
-                            ErrorCode.BAD_REQUEST,
-                            "internal topics are neither compressed nor compacted, got "
-                                    + topic.name()));
+            return Refusals.failed(
+                    ErrorCode.BAD_REQUEST,
+                    "internal topics are neither compressed nor compacted, got " + topic.name());
         }
         return change(topic, (view, latest) -> SettingsChange.editing(view, latest, edits));
     }

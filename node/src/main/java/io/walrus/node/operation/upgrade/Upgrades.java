@@ -12,7 +12,6 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -53,10 +52,9 @@ public final class Upgrades {
         }
         if (level < FeatureLevel.SIZES || level > FeatureLevel.NEWEST) {
             return Refusals.failed(
-                    new Reply.Err(
-                            ErrorCode.BAD_REQUEST,
-                            "expected a feature level from %d to %d, got %d; 'walrus cluster upgrade --dry-run' lists the levels"
-                                    .formatted(FeatureLevel.SIZES, FeatureLevel.NEWEST, level)));
+                    ErrorCode.BAD_REQUEST,
+                    "expected a feature level from %d to %d, got %d; 'walrus cluster upgrade --dry-run' lists the levels"
+                            .formatted(FeatureLevel.SIZES, FeatureLevel.NEWEST, level));
         }
         return Refusals.appliedNewFeature(
                 raise(metadata, new UseFeatureLevel(level), "an operator has upgraded it"),

@@ -7,7 +7,6 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.format.StoredSegment;
@@ -183,10 +182,9 @@ final class DamagedReplicas {
                         outcome ->
                                 outcome.isApplied()
                                         ? dropUnlessSetAside(segment)
-                                        : CompletableFuture.failedStage(
-                                                new RefusedException(
-                                                        Refusals.of(
-                                                                outcome,
-                                                                "the change will be proposed again"))));
+                                        : Refusals.failed(
+                                                Refusals.of(
+                                                        outcome,
+                                                        "the change will be proposed again")));
     }
 }

@@ -3,7 +3,7 @@ package io.walrus.node.operation.transaction.participant;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction.Marker;
 import io.walrus.node.task.Scheduler;
@@ -14,7 +14,6 @@ import io.walrus.protocol.TransactionalProducer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
@@ -118,10 +117,8 @@ public final class Participants {
     public CompletionStage<?> end(TopicMetadata topic, Marker marker) {
         Kind kind = kinds.get(topic.kind());
         return kind == null
-                ? CompletableFuture.failedStage(
-                        new RefusedException(
-                                ErrorCode.BAD_REQUEST,
-                                topic.name() + " cannot take part in a transaction"))
+                ? Refusals.failed(
+                        ErrorCode.BAD_REQUEST, topic.name() + " cannot take part in a transaction")
                 : kind.end(topic, marker);
     }
 
