@@ -54,19 +54,17 @@ final class TransactionRequests implements RetryPolicy.Timer {
 
     Future<Epoch> init(String id, int timeoutMillis) {
         var init = new TransactionCommand.Init(id, timeoutMillis);
-        return nextEpoch(init)
-                .recover(
-                        failure ->
-                                Future.failedFuture(
-                                        UnsupportedVerb.isCauseOf(failure)
-                                                        && !WalrusClientException.hasCode(
-                                                                failure, ErrorCode.UNSUPPORTED)
-                                                ? WalrusClientException.refused(
-                                                        init,
-                                                        new Reply.Err(
-                                                                ErrorCode.UNSUPPORTED,
-                                                                "this node does not support transactions; upgrade all nodes, and then run 'walrus cluster upgrade'"))
-                                                : failure));
+        return nextEpoch(init).recover(failure -> Future.failedFuture(explained(init, failure)));
+    }
+
+    private static Throwable explained(TransactionCommand.Init init, Throwable failure) {
+        if (!UnsupportedVerb.isCauseOf(failure)
+                || WalrusClientException.hasCode(failure, ErrorCode.UNSUPPORTED)) {
+            return failure;
+        }
+        String advice =
+                "this node does not support transactions; upgrade all nodes, and then run 'walrus cluster upgrade'";
+        return WalrusClientException.refused(init, new Reply.Err(ErrorCode.UNSUPPORTED, advice));
     }
 
     Future<Epoch> end(TransactionalProducer producer, boolean commits) {

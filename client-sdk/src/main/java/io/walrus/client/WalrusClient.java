@@ -386,17 +386,12 @@ public interface WalrusClient {
                             if (offset == fromOffset || offset == toOffset) {
                                 return to.compose(place -> seek(topic, name, at.result(), place));
                             }
-                            return Future.failedFuture(
-                                    WalrusClientException.refused(
-                                            new Command.Cursor(topic, name),
-                                            new Reply.Err(
-                                                    ErrorCode.CURSOR_MOVED,
-                                                    "expected the cursor %s of %s at offset %d, but it is at %d"
-                                                            .formatted(
-                                                                    name,
-                                                                    topic,
-                                                                    fromOffset,
-                                                                    offset))));
+                            String message =
+                                    "expected the cursor %s of %s at offset %d, but it is at %d"
+                                            .formatted(name, topic, fromOffset, offset);
+                            var moved = new Reply.Err(ErrorCode.CURSOR_MOVED, message);
+                            var asked = new Command.Cursor(topic, name);
+                            return Future.failedFuture(WalrusClientException.refused(asked, moved));
                         });
     }
 

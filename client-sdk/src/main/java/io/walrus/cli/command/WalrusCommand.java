@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
         name = "walrus",
         description = "Work with Walrus, a distributed log. Omit the command to open a prompt.",
         mixinStandardHelpOptions = true,
-        versionProvider = CliVersion.class,
+        versionProvider = WalrusCommand.CliVersion.class,
         footerHeading = "%nOlder forms:%n",
         footer = {
             "  SEGMENT:OFFSET       A place within a segment, wherever offset:N is accepted.",
@@ -236,6 +236,16 @@ public final class WalrusCommand implements Callable<Integer>, AutoCloseable {
         if (connection != null) {
             connection.close();
             connection = null;
+        }
+    }
+
+    /** What {@code --version} says: the version in the jar's manifest, where there is one. */
+    static final class CliVersion implements CommandLine.IVersionProvider {
+
+        @Override
+        public String[] getVersion() {
+            String version = CliVersion.class.getPackage().getImplementationVersion();
+            return new String[] {"walrus " + (version == null ? "(development build)" : version)};
         }
     }
 }

@@ -74,6 +74,10 @@ public final class Call<T> {
         }
     }
 
+    public void refuse(ErrorCode code, String message) {
+        refuse(new RefusedException(code, message));
+    }
+
     public void refuse(Reply.Err error) {
         refuse(new RefusedException(error));
     }

@@ -40,7 +40,7 @@ final class RepeatedHelloTest {
                 new MemberPort(
                         members.vertx,
                         new Policy(),
-                        PortSecurity.plain(members.options(9).sharedSecret()),
+                        new PortSecurity(members.options(9).sharedSecret(), Optional.empty()),
                         threads.owner().timer(),
                         threads.work(),
                         WAIT_MILLIS);

@@ -11,7 +11,6 @@ import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.operation.wait.Watches;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Call;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
@@ -110,10 +109,9 @@ public final class GroupHandlers implements VerbTable.Feature {
                 || !Partition.of(letters).topic().equals(letters)
                 || TopicKind.of(letters).isInternal()) {
             call.refuse(
-                    new RefusedException(
-                            ErrorCode.BAD_REQUEST,
-                            "the dead-letter topic must not be the source topic, a single partition or an internal topic, got "
-                                    + letters));
+                    ErrorCode.BAD_REQUEST,
+                    "the dead-letter topic must not be the source topic, a single partition or an internal topic, got "
+                            + letters);
             return;
         }
         routed.configure(topic, set.group(), call, stepOf(topic, set, call));

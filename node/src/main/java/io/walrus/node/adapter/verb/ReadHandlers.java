@@ -17,7 +17,6 @@ import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Call;
 import io.walrus.node.routing.PeerCalls;
 import io.walrus.node.segment.Reason;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
@@ -248,10 +247,9 @@ public final class ReadHandlers implements VerbTable.Feature {
             return false;
         }
         call.refuse(
-                new RefusedException(
-                        ErrorCode.GONE,
-                        "the entry at %s of %s was trimmed; the oldest remaining entry is at %s"
-                                .formatted(place, topic.name(), topic.beginning())));
+                ErrorCode.GONE,
+                "the entry at %s of %s was trimmed; the oldest remaining entry is at %s"
+                        .formatted(place, topic.name(), topic.beginning()));
         return true;
     }
 

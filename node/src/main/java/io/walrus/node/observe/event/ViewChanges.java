@@ -98,19 +98,16 @@ final class ViewChanges {
 
     private static void removed(TopicMetadata old, TopicMetadata topic, Sink sink) {
         int first = topic.firstSegment().number();
-        if (first > old.firstSegment().number()) {
-            sink.happened(
-                    "retention",
-                    ClientTopics.nameOf(topic),
-                    0,
+        int before = old.firstSegment().number();
+        if (first > before) {
+            String range =
+                    first - before == 1
+                            ? "segment " + before
+                            : "segments %d to %d".formatted(before, first - 1);
+            String text =
                     "retention removed %s; the topic now starts at segment %d"
-                            .formatted(
-                                    first - old.firstSegment().number() == 1
-                                            ? "segment " + (first - 1)
-                                            : "segments %d to %d"
-                                                    .formatted(
-                                                            old.firstSegment().number(), first - 1),
-                                    first));
+                            .formatted(range, first);
+            sink.happened("retention", ClientTopics.nameOf(topic), 0, text);
         }
     }
 

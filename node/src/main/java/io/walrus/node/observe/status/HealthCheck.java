@@ -4,6 +4,8 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.health.HealthReason;
@@ -111,8 +113,8 @@ public final class HealthCheck {
     }
 
     /**
-     * Completes with what this node still needs in order to {@linkplain CatchUp catch up}. Once
-     * that is nothing, it stays so until the node restarts.
+     * Completes with what this node still needs in order to {@linkplain #awaited(int, List,
+     * ClusterMetadata, Set) catch up}. Once that is nothing, it stays so until the node restarts.
      */
     public CompletionStage<Optional<String>> catchUp() {
         return hasCaughtUp ? CompletableFuture.completedStage(Optional.empty()) : catchUps.next();
@@ -210,7 +212,7 @@ public final class HealthCheck {
     }
 
     private Optional<String> decideCatchUp(List<NodeCondition> nodes) {
-        Optional<String> awaited = CatchUp.awaited(self.id(), nodes, self.view(), self.liveNodes());
+        Optional<String> awaited = awaited(self.id(), nodes, self.view(), self.liveNodes());
         if (awaited.isEmpty()) {
             hasCaughtUp = true;
         }
@@ -275,5 +277,42 @@ public final class HealthCheck {
 
     private static String addressOf(NodeMetadata node) {
         return HostPort.text(node.clientHost(), node.clientPort());
+    }
+
+    /**
+     * Decides whether a node that has started has caught up, so that a rolling update may stop the
+     * next one. Only replicas that the live nodes can still make count as missing. Otherwise, one
+     * dead node would keep every node that restarts out of service.
+     *
+     * <p>Returns what the node still waits for, or nothing if it has caught up; no I/O.
+     *
+     * @param nodes the condition of every member, including this node
+     */
+    private static Optional<String> awaited(
+            int self, List<NodeCondition> nodes, ClusterMetadata view, Set<Integer> liveNodes) {
+        if (!liveNodes.contains(self)) {
+            return Optional.of("this node does not count as live yet");
+        }
+        long segments = 0;
+        for (NodeCondition node : nodes) {
+            if (liveNodes.contains(node.id()) && !node.canWrite()) {
+                return Optional.of("node %d does not answer or cannot write".formatted(node.id()));
+            }
+            segments += node.laggingSegments();
+        }
+        var replicas = new LiveReplicas(view, liveNodes, (topic, segment) -> List.of());
+        for (TopicMetadata topic : view.topics().values()) {
+            int wanted = view.replicasOf(topic);
+            int beyondReach = Math.max(0, wanted - liveNodes.size());
+            for (SegmentMetadata segment : topic.segments()) {
+                int missing = replicas.missing(topic, segment, List.of());
+                segments += beyondReach < missing && missing < wanted ? 1 : 0;
+            }
+        }
+        return segments == 0
+                ? Optional.empty()
+                : Optional.of(
+                        "replicas of %d segment%s are still being copied"
+                                .formatted(segments, segments == 1 ? "" : "s"));
     }
 }

@@ -120,18 +120,15 @@ final class CursorSource implements SharedCursor.Source {
 
     /** The node that must return before entries can be given out. */
     private static String missed(TopicMetadata known) {
-        return firstUncounted(known)
-                .map(
-                        segment ->
-                                (segment.isReplicated()
-                                                ? " (segment %d is sealing: its replicas on nodes %s are still agreeing on its entry count)"
-                                                : " (segment %d is sealing: waiting for its leader, node %s, to return)")
-                                        .formatted(
-                                                segment.number(),
-                                                segment.isReplicated()
-                                                        ? segment.replicas()
-                                                        : segment.leaderNode()))
-                .orElse("");
+        var segment = firstUncounted(known).orElse(null);
+        if (segment == null) {
+            return "";
+        }
+        return segment.isReplicated()
+                ? " (segment %d is sealing: its replicas on nodes %s are still agreeing on its entry count)"
+                        .formatted(segment.number(), segment.replicas())
+                : " (segment %d is sealing: waiting for its leader, node %s, to return)"
+                        .formatted(segment.number(), segment.leaderNode());
     }
 
     @Override

@@ -154,15 +154,11 @@ final class Redrive {
         for (int i = 0; i < found.entries().size(); i++) {
             long at = PackedPlace.of(found.place(i));
             TopicRecord record = StoredRecord.decode(found.entries().get(i)).record();
-            letterIn(record, group)
-                    .ifPresent(
-                            letter ->
-                                    own.put(
-                                            at,
-                                            new Letter(
-                                                    placeOf(letter),
-                                                    letter.groupId(),
-                                                    DeadLetter.originalOf(record).orElseThrow())));
+            var letter = letterIn(record, group).orElse(null);
+            if (letter != null) {
+                var original = DeadLetter.originalOf(record).orElseThrow();
+                own.put(at, new Letter(placeOf(letter), letter.groupId(), original));
+            }
         }
         return own;
     }

@@ -17,7 +17,6 @@ import io.walrus.node.routing.Call;
 import io.walrus.node.routing.peer.Lane;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
@@ -106,10 +105,9 @@ public final class RoutedGroups {
     public void delete(TopicMetadata topic, String group, Call<Void> call) {
         if (InheritedGroups.includes(metadata.view(), topic, group)) {
             call.refuse(
-                    new RefusedException(
-                            ErrorCode.BAD_REQUEST,
-                            "%s inherits group %s from its topic, so the group cannot be deleted in this partition alone; delete the group of %s"
-                                    .formatted(topic.name(), group, topic.topicName())));
+                    ErrorCode.BAD_REQUEST,
+                    "%s inherits group %s from its topic, so the group cannot be deleted in this partition alone; delete the group of %s"
+                            .formatted(topic.name(), group, topic.topicName()));
             return;
         }
         var attempt = new Attempt<Void>(topic, group, call, changes::delete);
@@ -227,10 +225,9 @@ public final class RoutedGroups {
 
         void refuseUnknown() {
             call.refuse(
-                    new RefusedException(
-                            ErrorCode.NO_GROUP,
-                            "topic %s has no group %s; create it with 'walrus group create' or GROUPSET"
-                                    .formatted(topic.name(), group)));
+                    ErrorCode.NO_GROUP,
+                    "topic %s has no group %s; create it with 'walrus group create' or GROUPSET"
+                            .formatted(topic.name(), group));
         }
     }
 }

@@ -12,7 +12,6 @@ import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
 import io.walrus.node.routing.Call;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -111,13 +110,9 @@ public final class RoutedKafkaGroups {
         long part = call.groupId();
         if (part > CoordinatorTopic.PARTITIONS) {
             call.refuse(
-                    new RefusedException(
-                            ErrorCode.BAD_REQUEST,
-                            "expected a group id of at most %d with %s, got %d; use 0"
-                                    .formatted(
-                                            CoordinatorTopic.PARTITIONS,
-                                            call.request().verb(),
-                                            part)));
+                    ErrorCode.BAD_REQUEST,
+                    "expected a group id of at most %d with %s, got %d; use 0"
+                            .formatted(CoordinatorTopic.PARTITIONS, call.request().verb(), part));
         } else if (part > 0) {
             CoordinatorTopic.KAFKA_OFFSETS
                     .partition(metadata.view(), (int) part - 1)

@@ -39,10 +39,9 @@ public final class RoutedOffsets {
         long start = TopicOffsets.startOf(topic);
         if (wanted < start) {
             call.refuse(
-                    new RefusedException(
-                            ErrorCode.GONE,
-                            "offset %d of %s was removed; the oldest remaining offset is %d"
-                                    .formatted(wanted, topic.name(), start)));
+                    ErrorCode.GONE,
+                    "offset %d of %s was removed; the oldest remaining offset is %d"
+                            .formatted(wanted, topic.name(), start));
             return;
         }
         Optional<CursorPosition> found = TopicOffsets.placeOf(topic, wanted);
@@ -89,14 +88,9 @@ public final class RoutedOffsets {
                         .orElse(Long.MAX_VALUE - base.orElse(0));
         if (place.offset() > countMax) {
             call.refuse(
-                    new RefusedException(
-                            ErrorCode.BAD_REQUEST,
-                            "the offset in segment %d of %s must be at most %d, got %d"
-                                    .formatted(
-                                            place.segment(),
-                                            topic.name(),
-                                            countMax,
-                                            place.offset())));
+                    ErrorCode.BAD_REQUEST,
+                    "the offset in segment %d of %s must be at most %d, got %d"
+                            .formatted(place.segment(), topic.name(), countMax, place.offset()));
         } else if (base.isPresent()) {
             call.complete(TopicOffsets.offsetOf(topic, place).orElseThrow());
         } else if (topic.isRemoved(place.segment())) {

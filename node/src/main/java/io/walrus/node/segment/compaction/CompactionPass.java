@@ -16,7 +16,6 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.compaction.CompactionPlan.Work;
 import io.walrus.node.segment.compaction.MergePlan.Input;
 import io.walrus.node.segment.replica.Throttle;
@@ -349,15 +348,8 @@ final class CompactionPass {
     }
 
     private static CompletionStage<Void> propose(CleanerNode node, CompactionCommand command) {
-        return node.metadata()
-                .propose(command)
-                .thenAccept(
-                        outcome -> {
-                            if (!outcome.isApplied()) {
-                                throw new RefusedException(
-                                        Refusals.of(outcome, "the step may have been recorded"));
-                            }
-                        });
+        return Refusals.applied(
+                node.metadata().propose(command), "the step may have been recorded");
     }
 
     /** Fails with the given cause once the clean-up has ended, whatever its own outcome is. */

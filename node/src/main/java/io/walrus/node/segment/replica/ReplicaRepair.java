@@ -448,6 +448,8 @@ final class ReplicaRepair {
     private CompletionStage<Outcome> copy(Task task, PieceReader.Pace pace) {
         StoredSegment segment = task.segment();
         if (task.from() == self.nodeId()) {
+            var restore =
+                    new MetadataCommand.RestoreSegment(segment.id(), segment.topic().id(), here());
             return copier.checkHere(segment, task.count(), pace)
                     .thenCompose(
                             whole ->
@@ -457,12 +459,7 @@ final class ReplicaRepair {
                     .thenCompose(
                             durable ->
                                     metadata.propose(
-                                            InGeneration.of(
-                                                    segment.generation(),
-                                                    new MetadataCommand.RestoreSegment(
-                                                            segment.id(),
-                                                            segment.topic().id(),
-                                                            here()))));
+                                            InGeneration.of(segment.generation(), restore)));
         }
         return copier.copy(segment, task.count(), task.from(), pace, true)
                 .thenCompose(copied -> metadata.propose(change(segment, here(), true)));

@@ -129,18 +129,14 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
         return store.writers()
                 .fence(held)
                 .thenCompose(count -> store.replicas().sync().thenApply(synced -> count))
-                .thenCompose(
-                        count ->
-                                store.cursors()
-                                        .position(held.topic(), held.number())
-                                        .thenApply(
-                                                cursor ->
-                                                        fenced(
-                                                                held,
-                                                                count,
-                                                                isSealed,
-                                                                wasDamaged,
-                                                                cursor)));
+                .thenCompose(count -> fenced(held, count, isSealed, wasDamaged));
+    }
+
+    private CompletionStage<SegmentRecovery.Answer> fenced(
+            StoredSegment held, long count, boolean isSealed, boolean wasDamaged) {
+        return store.cursors()
+                .position(held.topic(), held.number())
+                .thenApply(cursor -> fenced(held, count, isSealed, wasDamaged, cursor));
     }
 
     private SegmentRecovery.Answer fenced(

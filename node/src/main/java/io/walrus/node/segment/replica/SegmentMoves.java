@@ -280,19 +280,15 @@ final class SegmentMoves {
 
     private CompletionStage<Boolean> move(Choice choice, int restarts) {
         CompletionStage<Boolean> moved = move(choice, pace(choice, restarts == 0));
+        Function<Optional<Choice>, CompletionStage<Boolean>> resume =
+                next -> next.isEmpty() ? moved : restart(next.get(), restarts + 1);
         return moved.exceptionally(failure -> false)
                 .thenCompose(
                         isMoved ->
                                 isMoved || restarts == RESTARTS_MAX
                                         ? moved
                                         : store.onWorker(() -> successorOf(choice))
-                                                .thenCompose(
-                                                        next ->
-                                                                next.isEmpty()
-                                                                        ? moved
-                                                                        : restart(
-                                                                                next.get(),
-                                                                                restarts + 1)));
+                                                .thenCompose(resume));
     }
 
     private CompletionStage<Boolean> restart(Choice choice, int restarts) {

@@ -7,7 +7,6 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
@@ -87,14 +86,8 @@ final class TrimmedSegments {
         if (before == topic.firstSegment().number()) {
             return CompletableFuture.completedStage(null);
         }
-        return removal.removeBefore(topic, before, metadata.view().retentionOf(topic))
-                .thenAccept(
-                        outcome -> {
-                            if (!outcome.isApplied()) {
-                                throw new RefusedException(
-                                        Refusals.of(outcome, "the segments may have been removed"));
-                            }
-                        });
+        var proposal = removal.removeBefore(topic, before, metadata.view().retentionOf(topic));
+        return Refusals.applied(proposal, "the segments may have been removed");
     }
 
     private static int firstToKeep(TopicMetadata topic) {

@@ -1,6 +1,7 @@
 package io.walrus.metadata.raft.lifecycle;
 
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.codec.MetadataCodec;
@@ -43,6 +44,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -344,15 +346,10 @@ public final class ClusterMember {
                         || (raftNode.waitsForRoom() && stored < committed);
         if (isLogStuck && raftNode.isLeader()) {
             List<String> voterNames = raftNode.voters();
+            Predicate<NodeMetadata> votes = node -> voterNames.contains(node.raftName());
             leader.live().stream()
                     .filter(id -> id != identity.nodeId())
-                    .filter(
-                            id ->
-                                    published
-                                            .view()
-                                            .node(id)
-                                            .filter(node -> voterNames.contains(node.raftName()))
-                                            .isPresent())
+                    .filter(id -> published.view().node(id).filter(votes).isPresent())
                     .findFirst()
                     .flatMap(removal::transfer)
                     .ifPresent(

@@ -37,10 +37,6 @@ public record PortSecurity(String secret, Optional<Tls> tls) {
             Supplier<ClientSSLOptions> client,
             boolean isRequired) {}
 
-    public static PortSecurity plain(String secret) {
-        return new PortSecurity(secret, Optional.empty());
-    }
-
     boolean requiresTls() {
         return tls.filter(Tls::isRequired).isPresent();
     }

@@ -41,7 +41,12 @@ final class ProposerTest {
     private final PublishedView published = new PublishedView(executor, threads.callbacks());
     private final MemberPort port =
             new MemberPort(
-                    vertx, null, PortSecurity.plain(""), executor.timer(), threads.work(), 100);
+                    vertx,
+                    null,
+                    new PortSecurity("", Optional.empty()),
+                    executor.timer(),
+                    threads.work(),
+                    100);
     private final List<Proposal> log = new CopyOnWriteArrayList<>();
     private final List<Integer> batchSizes = new CopyOnWriteArrayList<>();
 

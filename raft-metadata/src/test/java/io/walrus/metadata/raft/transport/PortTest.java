@@ -307,7 +307,7 @@ final class PortTest {
     }
 
     private MemberPort port(String storeId, String clusterId, String secret) {
-        return port(storeId, clusterId, PortSecurity.plain(secret));
+        return port(storeId, clusterId, new PortSecurity(secret, Optional.empty()));
     }
 
     private MemberPort port(String storeId, String clusterId, PortSecurity security) {

@@ -15,6 +15,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -109,7 +110,7 @@ final class SwappedAddressesTest {
                 new MemberPort(
                         vertx,
                         new Policy(new Hello.Self("cluster", ports.size() + 1, name, name)),
-                        PortSecurity.plain("secret"),
+                        new PortSecurity("secret", Optional.empty()),
                         threads.owner().timer(),
                         threads.work(),
                         WAIT_MILLIS);

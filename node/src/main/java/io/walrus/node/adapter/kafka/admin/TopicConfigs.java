@@ -504,20 +504,15 @@ final class TopicConfigs {
                         TopicSettings.IN_SYNC_REPLICAS_MIN,
                         Integer.toString(replicas / 2 + 1));
         List<ConfigValue> values = new ArrayList<>();
-        rows.forEach(
-                (name, row) ->
-                        values.add(
-                                new ConfigValue(
-                                        name,
-                                        set.getOrDefault(
-                                                name,
-                                                defaults.getOrDefault(
-                                                        name, row.byDefault().toString())),
-                                        set.containsKey(name)
-                                                ? ConfigSource.TOPIC_CONFIG
-                                                : ConfigSource.DEFAULT_CONFIG,
-                                        row.type(),
-                                        row.documentation())));
+        for (var named : rows.entrySet()) {
+            String name = named.getKey();
+            var row = named.getValue();
+            String value =
+                    set.getOrDefault(name, defaults.getOrDefault(name, row.byDefault().toString()));
+            ConfigSource source =
+                    set.containsKey(name) ? ConfigSource.TOPIC_CONFIG : ConfigSource.DEFAULT_CONFIG;
+            values.add(new ConfigValue(name, value, source, row.type(), row.documentation()));
+        }
         return values;
     }
 

@@ -142,17 +142,13 @@ final class MemberApis {
         if (error != Errors.UNKNOWN_MEMBER_ID) {
             return new LeaveGroupResponseData().setErrorCode(error.code());
         }
-        return new LeaveGroupResponseData()
-                .setMembers(
-                        data.members().stream()
-                                .map(
-                                        member ->
-                                                new LeaveGroupResponseData.MemberResponse()
-                                                        .setMemberId(member.memberId())
-                                                        .setGroupInstanceId(
-                                                                member.groupInstanceId())
-                                                        .setErrorCode(error.code()))
-                                .toList());
+        var response = new LeaveGroupResponseData();
+        for (var member : data.members()) {
+            var unknown = new LeaveGroupResponseData.MemberResponse().setErrorCode(error.code());
+            unknown.setMemberId(member.memberId()).setGroupInstanceId(member.groupInstanceId());
+            response.members().add(unknown);
+        }
+        return response;
     }
 
     CompletionStage<ConsumerGroupHeartbeatResponseData> consumerHeartbeat(KafkaRequest request) {

@@ -284,18 +284,13 @@ final class OffsetApis {
     /** Kafka's coordinator compares topic ids only for the partitions that a request names. */
     private static List<OffsetFetchRequestTopics> committedTopics(
             Shard shard, OffsetFetchRequestGroup group) {
-        return shard.kafka().fetchOffsets(group, Shard.LATEST).topics().stream()
-                .map(
-                        topic ->
-                                new OffsetFetchRequestTopics()
-                                        .setName(topic.name())
-                                        .setPartitionIndexes(
-                                                topic.partitions().stream()
-                                                        .map(
-                                                                OffsetFetchResponsePartitions
-                                                                        ::partitionIndex)
-                                                        .toList()))
-                .toList();
+        var topics = new ArrayList<OffsetFetchRequestTopics>();
+        for (var topic : shard.kafka().fetchOffsets(group, Shard.LATEST).topics()) {
+            var asked = new OffsetFetchRequestTopics().setName(topic.name());
+            topic.partitions().forEach(one -> asked.partitionIndexes().add(one.partitionIndex()));
+            topics.add(asked);
+        }
+        return topics;
     }
 
     private static OffsetFetchResponseTopics withoutOffsets(
