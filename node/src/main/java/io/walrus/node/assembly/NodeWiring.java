@@ -33,6 +33,7 @@ import io.walrus.node.security.PeerToken;
 import io.walrus.node.security.PortTls;
 import io.walrus.node.security.SecurityFiles;
 import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.SegmentStore;
@@ -464,7 +465,8 @@ public final class NodeWiring {
                 scheduler,
                 memory,
                 balance,
-                () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()));
+                () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()),
+                CleanerOptions.DEFAULTS);
     }
 
     /** Runs before the routing's first check, so that a stop during that check hands over too. */

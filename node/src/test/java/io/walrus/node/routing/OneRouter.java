@@ -14,6 +14,7 @@ import io.walrus.node.assembly.maintenance.Maintenance;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.task.DiskUsage;
@@ -63,7 +64,8 @@ public final class OneRouter implements AutoCloseable {
                         withClock(clockNanos),
                         new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
                         BalanceOptions.OFF,
-                        () -> new DiskUsage(0, 0, 0));
+                        () -> new DiskUsage(0, 0, 0),
+                        CleanerOptions.DEFAULTS);
         router = plane.router();
         maintenance = plane.maintenance();
     }

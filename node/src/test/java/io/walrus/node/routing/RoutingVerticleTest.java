@@ -21,6 +21,7 @@ import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.task.DiskUsage;
@@ -179,7 +180,8 @@ class RoutingVerticleTest {
                 scheduler,
                 new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
                 BalanceOptions.OFF,
-                () -> new DiskUsage(0, 0, 0));
+                () -> new DiskUsage(0, 0, 0),
+                CleanerOptions.DEFAULTS);
     }
 
     private static Future<Reply> ask(RoutingVerticle routing, Command command) {

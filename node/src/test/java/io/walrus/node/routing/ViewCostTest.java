@@ -16,6 +16,7 @@ import io.walrus.node.assembly.maintenance.Maintenance;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.ProducerSequence;
@@ -103,7 +104,8 @@ class ViewCostTest {
                 new SystemScheduler("test-timer"),
                 new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
                 BalanceOptions.OFF,
-                () -> new DiskUsage(0, 0, 0));
+                () -> new DiskUsage(0, 0, 0),
+                CleanerOptions.DEFAULTS);
     }
 
     private static double tickMicros(Maintenance maintenance) {

@@ -143,34 +143,6 @@ public final class DataPlaneWiring {
     private final Watches watches;
     private final Maintenance maintenance;
 
-    /** Creates a data plane with the default limits of compaction. */
-    public DataPlaneWiring(
-            LeaseHolder self,
-            MetadataService metadata,
-            SegmentStore store,
-            PeerLinks peers,
-            WriteGate gate,
-            RoutingOptions options,
-            Supplier<Set<Integer>> liveNodes,
-            Scheduler scheduler,
-            NodeMemory memory,
-            BalanceOptions balance,
-            Supplier<DiskUsage> disk) {
-        this(
-                self,
-                metadata,
-                store,
-                peers,
-                gate,
-                options,
-                liveNodes,
-                scheduler,
-                memory,
-                balance,
-                disk,
-                CleanerOptions.DEFAULTS);
-    }
-
     /**
      * @param self this node's identity in leases and seals
      * @param gate says whether this node holds the lease of a segment
