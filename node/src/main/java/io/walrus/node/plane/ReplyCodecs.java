@@ -37,7 +37,10 @@ public final class ReplyCodecs {
                     offset -> JsonObject.of("offset", offset), json -> json.getLong("offset"));
 
     /** OFFSETS. */
-    public static final ReplyCodec<OffsetRange> OFFSETS = ReplyCodec.of(OffsetRange.class);
+    public static final ReplyCodec<OffsetRange> OFFSETS =
+            ReplyCodec.json(
+                    range -> JsonObject.of("start", range.start(), "end", range.end()),
+                    json -> new OffsetRange(json.getLong("start"), json.getLong("end")));
 
     /** EXCESS. */
     public static final ReplyCodec<Excess> EXCESS = ReplyCodec.of(Excess.class);
