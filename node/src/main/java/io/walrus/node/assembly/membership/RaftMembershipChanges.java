@@ -1,7 +1,6 @@
 package io.walrus.node.assembly.membership;
 
 import io.vertx.core.Context;
-import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
@@ -19,13 +18,13 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -426,9 +425,9 @@ public final class RaftMembershipChanges implements MembershipChanges {
 
     /** The node's scheduler may have stopped, and the JDK's timer would leave a thread behind. */
     private <T> CompletionStage<T> within(long millisMax, CompletionStage<T> stage) {
-        return Future.fromCompletionStage(stage, vertx.getOrCreateContext())
-                .timeout(millisMax, TimeUnit.MILLISECONDS)
-                .toCompletionStage();
+        var timer = new SystemScheduler("walrus-membership-" + nodeId);
+        return ours(timer.within(millisMax, stage, TimeoutException::new))
+                .whenComplete((value, failure) -> timer.close());
     }
 
     private <T> CompletionStage<T> ours(CompletionStage<T> stage) {
