@@ -92,7 +92,10 @@ class DependencyRulesTest {
     @Test
     void everyPackageIsOnTheMap() {
         var packages = new TreeSet<String>();
-        CLASSES.forEach(c -> packages.add(c.getPackageName()));
+        // A package that only groups others has no code that could import anything.
+        CLASSES.stream()
+                .filter(c -> !c.getSimpleName().equals("package-info"))
+                .forEach(c -> packages.add(c.getPackageName()));
         assertThat(packages).isSubsetOf(ALLOWED.keySet());
     }
 
