@@ -2,6 +2,7 @@ package io.walrus.node.storage.producer;
 
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.StorageObserver;
+import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.task.Scheduler;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -46,6 +47,9 @@ public final class QueuedAppend {
     }
 
     public static long bytesOf(List<ByteBuffer> payloads) {
+        if (payloads instanceof BatchPayloads whole) {
+            return whole.batch().payloadBytes();
+        }
         long bytes = 0;
         for (ByteBuffer payload : payloads) {
             bytes += payload.remaining();

@@ -1,6 +1,8 @@
 package io.walrus.node.storage.read;
 
+import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
@@ -56,6 +58,17 @@ public interface RecordSink {
      * @return false if the entry was not taken, which ends the read before it
      */
     boolean offer(long offset, long appendedMillis, ByteBuffer stored);
+
+    /**
+     * Offers the next entries as the batch in which they are stored. The sink may read all of them,
+     * and they are within {@link #entriesMax}.
+     *
+     * @param offset the offset of the first one in the stored segment
+     * @param batch valid only during the call
+     */
+    default Choice offerBatch(long offset, long appendedMillis, WholeBatch batch) {
+        return Choice.EXPAND;
+    }
 
     /** The read ends once the sink has taken this many entries. */
     default int entriesMax() {

@@ -1,0 +1,28 @@
+package io.walrus.node.storage.engine;
+
+import io.walrus.internal.WholeBatch;
+import io.walrus.wal.EntryVisitor;
+
+/** A visitor of a {@link SegmentLog} that is offered each batch before it is expanded. */
+public interface BatchVisitor extends EntryVisitor {
+    /** What a reader does with a batch. */
+    enum Choice {
+        /** The read continues after the batch. */
+        TAKE,
+
+        /** The reader gets the entries one by one. */
+        EXPAND,
+
+        /** The read ends before the batch. */
+        STOP
+    }
+
+    /**
+     * Offers a batch if the visit has reached its first entry.
+     *
+     * @param offset the offset of that entry in the stored segment
+     * @param transactions the numbers of all transactions that have records in it
+     * @param batch valid only during the call. It contains no markers
+     */
+    Choice visitBatch(long offset, long appendedMillis, long[] transactions, WholeBatch batch);
+}

@@ -1,0 +1,52 @@
+package io.walrus.node.storage.format;
+
+import io.walrus.internal.WholeBatch;
+import java.nio.ByteBuffer;
+import java.util.AbstractList;
+import java.util.List;
+import java.util.RandomAccess;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The payloads of an append that arrived as a validated batch. Code that stores or forwards all of
+ * them takes the {@link #batch}. Any other use expands it, once. Thread-safe.
+ */
+public final class BatchPayloads extends AbstractList<ByteBuffer> implements RandomAccess {
+    private final ByteBuffer encoded;
+    private final WholeBatch batch;
+    private volatile @Nullable List<ByteBuffer> expanded;
+
+    /** Takes over an encoded batch, and any bytes before its position as room for its header. */
+    public BatchPayloads(ByteBuffer encoded) {
+        this.encoded = encoded;
+        this.batch = WholeBatch.read(encoded, encoded.position());
+    }
+
+    /** Copies a batch. */
+    public static BatchPayloads of(WholeBatch batch) {
+        return new BatchPayloads(batch.encode(Payloads.TRANSACTIONAL_ROOM_BYTES));
+    }
+
+    public WholeBatch batch() {
+        return batch;
+    }
+
+    public ByteBuffer encoded() {
+        return encoded.duplicate();
+    }
+
+    @Override
+    public int size() {
+        return batch.count();
+    }
+
+    @Override
+    public ByteBuffer get(int index) {
+        List<ByteBuffer> payloads = expanded;
+        if (payloads == null) {
+            payloads = batch.payloads(Payloads.TRANSACTIONAL_ROOM_BYTES);
+            expanded = payloads;
+        }
+        return payloads.get(index);
+    }
+}
