@@ -1,20 +1,18 @@
 package io.walrus.node.adapter.kafka.data;
 
+import io.walrus.internal.KafkaRecordWriter;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.storage.read.RecordSink.Isolation;
-import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
 import java.util.function.LongToIntFunction;
 import org.apache.kafka.common.record.TimestampType;
-import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
-import org.apache.kafka.common.utils.ByteUtils;
 
 /**
  * Assembles the entries of one partition into uncompressed Kafka record batches, straight from the
@@ -35,6 +33,7 @@ final class FetchedRecords implements RecordSink {
 
     private final FetchBuffers buffers;
     private final Isolation isolation;
+    private final KafkaRecordWriter writer = new KafkaRecordWriter();
     private ByteBuffer out = NONE;
     private final long fetchOffset;
     private long nextOffset;
@@ -60,11 +59,6 @@ final class FetchedRecords implements RecordSink {
     private int batchCount;
     private long baseTimestamp;
     private long maxTimestamp;
-
-    /** The entry that is being converted, and the index of its next byte. */
-    private ByteBuffer entry = out;
-
-    private int at;
 
     FetchedRecords(FetchBuffers buffers, long fetchOffset, Isolation isolation) {
         this.isolation = isolation;
@@ -252,60 +246,19 @@ final class FetchedRecords implements RecordSink {
             return false;
         }
         skipTo(topicOffset);
-        int start = EntryHeader.bodyStart(offset, bytes);
-        boolean isRecord = EntryHeader.isRecord(bytes);
-        entry = bytes;
-        at = start;
-        int flags = isRecord ? bytes.get(at++) : 0;
-        long negative = isRecord ? NegativeTimestamps.read(bytes, start) : NegativeTimestamps.NONE;
-        boolean hasOwnTime = negative < 0 || (flags & RecordFormat.TIMESTAMP) != 0;
-        long timestamp =
-                negative < 0
-                        ? negative
-                        : hasOwnTime ? RecordFormat.timeAt(bytes, at) : appendedMillis;
+        writer.load(bytes, EntryHeader.bodyStart(offset, bytes), EntryHeader.isRecord(bytes));
+        long timestamp = writer.timestampOr(appendedMillis);
         endBatchUnlessItSuits(
                 timestamp,
-                usesAppendTime && !hasOwnTime
+                usesAppendTime && !writer.hasTimestamp()
                         ? TimestampType.LOG_APPEND_TIME
                         : TimestampType.CREATE_TIME);
-        at +=
-                Integer.bitCount(flags & (RecordFormat.TIMESTAMP | RecordFormat.NOT_BEFORE))
-                        * Long.BYTES;
-        int keyLength = (flags & RecordFormat.KEY) == 0 ? -1 : varint();
-        int keyAt = at;
-        at += Math.max(0, keyLength);
-        int headerCount = (flags & RecordFormat.HEADERS) == 0 ? 0 : varint();
-        if (negative < 0) {
-            measureHeaders(1);
-            headerCount--;
-        }
-        int headersAt = at;
-        int headerBytes = measureHeaders(headerCount);
-        int valueAt = at;
-        int valueLength = (flags & RecordFormat.NULL_VALUE) == 0 ? bytes.limit() - valueAt : -1;
-
         long timestampDelta = timestamp - (batchCount == 0 ? baseOf(timestamp) : baseTimestamp);
         int offsetDelta = batchCount == 0 ? 0 : (int) (topicOffset - batchOffset);
-        int bodyBytes =
-                1
-                        + ByteUtils.sizeOfVarlong(timestampDelta)
-                        + ByteUtils.sizeOfVarint(offsetDelta)
-                        + sizeOf(keyLength)
-                        + sizeOf(valueLength)
-                        + ByteUtils.sizeOfVarint(headerCount)
-                        + headerBytes;
-        if (!makeRoom(sizeOf(bodyBytes), timestamp)) {
+        if (!makeRoom(writer.measure(timestampDelta, offsetDelta), timestamp)) {
             return false;
         }
-        ByteUtils.writeVarint(bodyBytes, out);
-        out.put((byte) 0);
-        ByteUtils.writeVarlong(timestampDelta, out);
-        ByteUtils.writeVarint(offsetDelta, out);
-        put(keyAt, keyLength);
-        put(valueAt, valueLength);
-        ByteUtils.writeVarint(headerCount, out);
-        at = headersAt;
-        putHeaders(headerCount);
+        writer.write(out);
         maxTimestamp = Math.max(maxTimestamp, timestamp);
         batchCount++;
         recordsEnd = ++nextOffset;
@@ -371,72 +324,14 @@ final class FetchedRecords implements RecordSink {
         if (batchCount == 0) {
             return;
         }
-        int size = out.position() - batchStart;
-        DefaultRecordBatch.writeHeader(
-                out.slice(batchStart, size),
-                batchOffset,
+        KafkaRecordWriter.writeBatchHeader(
+                out.slice(batchStart, out.position() - batchStart),
+                batchType == TimestampType.LOG_APPEND_TIME ? KafkaRecordWriter.LOG_APPEND_TIME : 0,
+                batchCount,
                 (int) ((endsWithMarker() ? recordsEnd : nextOffset) - 1 - batchOffset),
-                size,
-                RecordBatch.CURRENT_MAGIC_VALUE,
-                CompressionType.NONE,
-                batchType,
                 baseTimestamp,
-                maxTimestamp,
-                RecordBatch.NO_PRODUCER_ID,
-                RecordBatch.NO_PRODUCER_EPOCH,
-                RecordBatch.NO_SEQUENCE,
-                false,
-                false,
-                false,
-                epoch,
-                batchCount);
+                maxTimestamp);
+        KafkaRecordWriter.placeBatch(out, batchStart, batchOffset, epoch);
         batchCount = 0;
-    }
-
-    /** Skips the entry's headers, and returns the size that they have in Kafka's format. */
-    private int measureHeaders(int count) {
-        int bytes = 0;
-        for (int i = 0; i < count; i++) {
-            int nameLength = varint();
-            at += nameLength;
-            int valueLength = varint() - 1;
-            at += Math.max(0, valueLength);
-            bytes += sizeOf(nameLength) + sizeOf(valueLength);
-        }
-        return bytes;
-    }
-
-    private void putHeaders(int count) {
-        for (int i = 0; i < count; i++) {
-            int nameLength = varint();
-            put(at, nameLength);
-            at += nameLength;
-            int valueLength = varint() - 1;
-            put(at, valueLength);
-            at += Math.max(0, valueLength);
-        }
-    }
-
-    /** Writes a length and that many bytes of the entry; -1 stands for null. */
-    private void put(int from, int length) {
-        ByteUtils.writeVarint(length, out);
-        if (length > 0) {
-            out.put(out.position(), entry, from, length).position(out.position() + length);
-        }
-    }
-
-    private static int sizeOf(int length) {
-        return ByteUtils.sizeOfVarint(length) + Math.max(0, length);
-    }
-
-    private int varint() {
-        int value = 0;
-        for (int shift = 0; ; shift += 7) {
-            byte next = entry.get(at++);
-            value |= (next & 0x7f) << shift;
-            if (next >= 0) {
-                return value;
-            }
-        }
     }
 }

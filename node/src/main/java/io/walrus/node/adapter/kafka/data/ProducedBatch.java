@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.data;
 
+import io.walrus.internal.NegativeTimestamps;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.storage.format.ProducerSequence;
@@ -181,7 +182,10 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
             convertRecord(in, out.position(start), baseTimestamp, keepsTimestamps);
             rules.checkRecord(out.position() - start, sentBytes);
             if (!keepsTimestamps) {
-                NegativeTimestamps.requireNone(out, start);
+                if (NegativeTimestamps.read(out, start) != NegativeTimestamps.NONE) {
+                    throw new InvalidRecordException(
+                            "the header walrus.timestamp is reserved on a topic with LogAppendTime; rename it");
+                }
             }
             records.add(ByteBuffer.wrap(out.array(), start, out.position() - start));
             requireEnd(in);

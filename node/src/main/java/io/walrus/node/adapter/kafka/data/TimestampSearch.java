@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.data;
 
+import io.walrus.internal.NegativeTimestamps;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;

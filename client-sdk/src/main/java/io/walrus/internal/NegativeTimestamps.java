@@ -1,11 +1,9 @@
-package io.walrus.node.adapter.kafka.data;
+package io.walrus.internal;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
-import org.apache.kafka.common.InvalidRecordException;
-import org.apache.kafka.common.utils.ByteUtils;
 
 /**
  * Stores the timestamps that {@link RecordFormat} cannot hold: -1, by which Kafka means none, and
@@ -17,30 +15,22 @@ import org.apache.kafka.common.utils.ByteUtils;
  * header, Kafka consumers get it as the timestamp. A topic with {@code LogAppendTime} refuses it
  * from Kafka producers.
  */
-final class NegativeTimestamps {
+public final class NegativeTimestamps {
 
     /** What {@link #read} returns for a record without the header. */
-    static final long NONE = 0;
+    public static final long NONE = 0;
 
     private static final byte[] NAME = "walrus.timestamp".getBytes(US_ASCII);
     private static final int VALUE_BYTES_MAX = Long.toString(Long.MIN_VALUE).length();
 
     /** The most that the header adds to a record: two lengths, and a longer count. */
-    static final int BYTES_MAX = NAME.length + VALUE_BYTES_MAX + 3;
+    public static final int BYTES_MAX = NAME.length + VALUE_BYTES_MAX + 3;
 
     private NegativeTimestamps() {}
 
-    static void writeHeader(long timestamp, ByteBuffer out) {
+    public static void writeHeader(long timestamp, ByteBuffer out) {
         byte[] value = Long.toString(timestamp).getBytes(US_ASCII);
         out.put((byte) NAME.length).put(NAME).put((byte) (value.length + 1)).put(value);
-    }
-
-    /** Refuses a record whose own header would be removed, and replace the time of its append. */
-    static void requireNone(ByteBuffer bytes, int start) {
-        if (read(bytes, start) != NONE) {
-            throw new InvalidRecordException(
-                    "the header walrus.timestamp is reserved on a topic with LogAppendTime; rename it");
-        }
     }
 
     /**
@@ -48,21 +38,21 @@ final class NegativeTimestamps {
      *
      * @param start the index of the record's flags
      */
-    static long read(ByteBuffer bytes, int start) {
+    public static long read(ByteBuffer bytes, int start) {
         int flags = bytes.get(start);
         if ((flags & (RecordFormat.TIMESTAMP | RecordFormat.HEADERS)) != RecordFormat.HEADERS) {
             return NONE;
         }
         int timeBytes = (flags & RecordFormat.NOT_BEFORE) == 0 ? 0 : Long.BYTES;
         ByteBuffer in = bytes.duplicate().position(start + 1 + timeBytes);
-        int keyLength = (flags & RecordFormat.KEY) == 0 ? 0 : ByteUtils.readUnsignedVarint(in);
+        int keyLength = (flags & RecordFormat.KEY) == 0 ? 0 : varint(in);
         in.position(in.position() + keyLength);
-        if (ByteUtils.readUnsignedVarint(in) == 0
-                || ByteUtils.readUnsignedVarint(in) != NAME.length
+        if (varint(in) == 0
+                || varint(in) != NAME.length
                 || !in.slice(in.position(), NAME.length).equals(ByteBuffer.wrap(NAME))) {
             return NONE;
         }
-        int length = ByteUtils.readUnsignedVarint(in.position(in.position() + NAME.length)) - 1;
+        int length = varint(in.position(in.position() + NAME.length)) - 1;
         if (length < 1 || length > VALUE_BYTES_MAX) {
             return NONE;
         }
@@ -72,6 +62,17 @@ final class NegativeTimestamps {
             return Math.min(NONE, Long.parseLong(new String(value, US_ASCII)));
         } catch (NumberFormatException ordinaryHeader) {
             return NONE;
+        }
+    }
+
+    private static int varint(ByteBuffer in) {
+        int value = 0;
+        for (int shift = 0; ; shift += 7) {
+            byte next = in.get();
+            value |= (next & 0x7f) << shift;
+            if (next >= 0) {
+                return value;
+            }
         }
     }
 }
