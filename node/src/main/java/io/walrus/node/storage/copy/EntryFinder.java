@@ -1,10 +1,10 @@
 package io.walrus.node.storage.copy;
 
-import io.walrus.node.storage.engine.SegmentLog;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.StoredLog;
 import io.walrus.node.storage.producer.ProducerTable;
 import io.walrus.wal.EntryVisitor;
 import java.util.LinkedHashMap;
@@ -38,7 +38,7 @@ public final class EntryFinder {
     /** Numbers in a row at offsets in a row, under the first number. */
     private record Row(long offset, long count) {}
 
-    private final SegmentLog log;
+    private final StoredLog log;
     private final ReplicaStore replicas;
     private final Executor workers;
 
@@ -67,7 +67,7 @@ public final class EntryFinder {
 
     private CompletionStage<?> last = CompletableFuture.completedFuture(null);
 
-    public EntryFinder(SegmentLog log, ReplicaStore replicas, Executor workers) {
+    public EntryFinder(StoredLog log, ReplicaStore replicas, Executor workers) {
         this.log = log;
         this.replicas = replicas;
         this.workers = workers;
@@ -127,7 +127,9 @@ public final class EntryFinder {
             long from = next;
             next =
                     replicas.read(
-                            key.segment(), from, () -> log.visit(key.segment(), from, visitor));
+                            key.segment(),
+                            from,
+                            () -> log.visitHeaders(key.segment(), from, visitor));
             if (next == from) {
                 return rows;
             }

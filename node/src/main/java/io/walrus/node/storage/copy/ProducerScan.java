@@ -2,6 +2,7 @@ package io.walrus.node.storage.copy;
 
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.ProducerTable;
 import java.nio.ByteBuffer;
@@ -30,9 +31,16 @@ public final class ProducerScan {
 
     /** Adds entries as long as they are the next ones and have a known header. */
     synchronized void addAll(long offset, List<ByteBuffer> stored) {
-        for (int i = 0; i < stored.size() && offset + i == end; i++) {
-            if (EntryHeader.isOn(stored.get(i))) {
-                add(stored.get(i));
+        if (offset != end) {
+            return;
+        }
+        for (int i = 0; i < stored.size() && EntryHeader.isOn(stored.get(i)); i++) {
+            ByteBuffer entry = stored.get(i);
+            if (EntryHeader.isBatch(entry)) {
+                StoredBatch batch = StoredBatch.read(offset + i, entry);
+                add(batch.headerAt(end), (int) (batch.end() - end));
+            } else if (!EntryHeader.isPlaceholder(entry)) {
+                add(entry);
             }
         }
     }
@@ -43,24 +51,29 @@ public final class ProducerScan {
     }
 
     public void add(ByteBuffer stored) {
+        add(stored, 1);
+    }
+
+    /** Adds consecutive entries of one append, given the first. */
+    private void add(ByteBuffer stored, int entries) {
         ProducerSequence mark = EntryHeader.markOf(end, stored);
         long number =
                 EntryHeader.isTransactional(stored) ? EntryHeader.transactionOf(end, stored) : 0;
         if (mark.producer() != producer
                 || number != transaction
                 || mark.sequence() != nextSequence
-                || count == Integer.MAX_VALUE) {
+                || count > Integer.MAX_VALUE - entries) {
             endRun();
         }
         if (!mark.isNone()) {
             producer = mark.producer();
-            nextSequence = mark.sequence() + 1;
+            nextSequence = mark.sequence() + entries;
             transaction = number;
-            count++;
+            count += entries;
         } else if (number != 0) {
             table.transactions().addMarker(number, EntryHeader.commits(stored), end);
         }
-        end++;
+        end += entries;
     }
 
     public ProducerTable table() {

@@ -126,9 +126,11 @@ public final class ReplicaStore {
         return new SegmentStateException(segment + " is sealed and no longer accepts entries");
     }
 
-    /** Whether these bytes start with an entry header that this release can read. */
+    /** Whether these bytes are a single entry with a header that this release can read. */
     public static boolean isStoredEntry(ByteBuffer stored) {
-        return EntryHeader.isOn(stored);
+        return EntryHeader.isOn(stored)
+                && !EntryHeader.isPlaceholder(stored)
+                && !EntryHeader.isBatch(stored);
     }
 
     /** Takes nothing more from the segment's leader; completes with the number of entries. */

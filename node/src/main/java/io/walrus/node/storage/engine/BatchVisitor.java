@@ -25,4 +25,14 @@ public interface BatchVisitor extends EntryVisitor {
      * @param batch valid only during the call. It contains no markers
      */
     Choice visitBatch(long offset, long appendedMillis, long[] transactions, WholeBatch batch);
+
+    /** Whether the visit continues after a batch was taken. Asking saves reading the next one. */
+    default boolean wantsMore() {
+        return true;
+    }
+
+    /** Whether this thread may decompress a batch. Otherwise the visit ends before it. */
+    default boolean mayExpand(WholeBatch batch) {
+        return true;
+    }
 }

@@ -22,6 +22,9 @@ import java.nio.ByteOrder;
  * by the number of a transaction (i64). Kind 4 is a marker: kind 0 followed by that number, with a
  * payload of one byte, which is 1 for a commit and 0 for an abort.
  *
+ * <p>Kind 8 is a placeholder, which has no payload. Kinds 16 to 19 and 23 are kinds 0 to 3 and 7
+ * for a {@link StoredBatch}.
+ *
  * <p>A payload whose buffer has enough space in front of its position is not copied.
  */
 public final class EntryHeader {
@@ -35,6 +38,9 @@ public final class EntryHeader {
     private static final byte RECORD = 2;
     static final byte TRANSACTIONAL = 4;
     public static final byte TRANSACTIONAL_RECORD = TRANSACTIONAL | RECORD | NUMBERED;
+
+    static final byte PLACEHOLDER = 8;
+    static final byte BATCH = 16;
 
     private EntryHeader() {}
 
@@ -78,6 +84,14 @@ public final class EntryHeader {
 
     public static boolean isMarker(ByteBuffer stored) {
         return kindIn(stored) == TRANSACTIONAL;
+    }
+
+    public static boolean isPlaceholder(ByteBuffer stored) {
+        return kindIn(stored) == PLACEHOLDER;
+    }
+
+    public static boolean isBatch(ByteBuffer stored) {
+        return kindIn(stored) >= BATCH && isOn(stored);
     }
 
     /** Whether a marker commits its transaction. */
@@ -151,8 +165,10 @@ public final class EntryHeader {
     /** Whether these bytes begin with a header that this version knows. */
     public static boolean isOn(ByteBuffer bytes) {
         byte kind = kindIn(bytes);
-        return kind >= 0
-                && (kind <= TRANSACTIONAL || kind == TRANSACTIONAL_RECORD)
+        int ofEntries = kind & ~BATCH;
+        boolean hasEntries =
+                kind >= 0 && (ofEntries < TRANSACTIONAL || ofEntries == TRANSACTIONAL_RECORD);
+        return (hasEntries || kind == TRANSACTIONAL || kind == PLACEHOLDER)
                 && bytes.remaining() >= lengthOf(kind);
     }
 
@@ -161,7 +177,7 @@ public final class EntryHeader {
             return kindIn(bytes);
         }
         throw new IllegalStateException(
-                "expected an entry of kind 0 to 4 or 7 at offset %d, found kind %d in an entry of %d bytes; it was written by a newer release"
+                "expected an entry of kind 0 to 4, 7, 8, 16 to 19 or 23 at offset %d, found kind %d in an entry of %d bytes; it was written by a newer release"
                         .formatted(offset, kindIn(bytes), bytes.remaining()));
     }
 

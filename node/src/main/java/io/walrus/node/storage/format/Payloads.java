@@ -50,10 +50,12 @@ public final class Payloads {
                 : ByteBuffer.wrap(buffer.getBytes(from, buffer.length()));
     }
 
-    /** Whether any of these entries, which are as the log keeps them, is a record. */
+    /** Whether any of these entries, which are as the log keeps them, is a record or a batch. */
     public static boolean hasRecord(List<ByteBuffer> stored) {
         for (ByteBuffer entry : stored) {
-            if (EntryHeader.isRecord(entry)) {
+            if (EntryHeader.isRecord(entry)
+                    || EntryHeader.isPlaceholder(entry)
+                    || EntryHeader.isBatch(entry)) {
                 return true;
             }
         }

@@ -8,7 +8,6 @@ import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -29,11 +28,21 @@ public final class StoredLog implements SegmentLog {
 
     @Override
     public long visit(StoredSegment segment, long offset, EntryVisitor visitor) {
-        var progress = new Progress(offset, visitor);
+        return visit(segment, offset, visitor, true);
+    }
+
+    /** Like {@link #visit}, but the entries of a batch may have only their headers. */
+    public long visitHeaders(StoredSegment segment, long offset, EntryVisitor visitor) {
+        return visit(segment, offset, visitor, false);
+    }
+
+    private long visit(
+            StoredSegment segment, long offset, EntryVisitor visitor, boolean needsBodies) {
+        var visit = new ExpandingVisit(offset, visitor, needsBodies);
         return inEitherForm(
                 segment,
-                () -> wal.visit(streamOf(segment), offset, progress),
-                blocks -> blocks.visit(progress.next, visitor));
+                () -> visit.run(wal, streamOf(segment)),
+                blocks -> blocks.visit(visit.next(), visitor));
     }
 
     @Override
@@ -62,24 +71,6 @@ public final class StoredLog implements SegmentLog {
                 throw refused;
             }
             return blocks.apply(found);
-        }
-    }
-
-    /** Notes how far a visit has come. */
-    private static final class Progress implements EntryVisitor {
-        private final EntryVisitor visitor;
-        private long next;
-
-        Progress(long next, EntryVisitor visitor) {
-            this.next = next;
-            this.visitor = visitor;
-        }
-
-        @Override
-        public boolean visit(long offset, long appendedMillis, ByteBuffer stored) {
-            boolean continues = visitor.visit(offset, appendedMillis, stored);
-            next = offset + 1;
-            return continues;
         }
     }
 }

@@ -2,10 +2,13 @@ package io.walrus.node.storage.read;
 
 import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
+import io.walrus.internal.WholeBatch;
+import io.walrus.internal.WholeBatch.Form;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.node.storage.copy.EntryFinder;
 import io.walrus.node.storage.copy.ReplicaStore;
+import io.walrus.node.storage.engine.BatchVisitor;
 import io.walrus.node.storage.engine.SegmentLog;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.EntryHeader;
@@ -26,6 +29,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -44,6 +48,13 @@ public final class SegmentReads {
 
     /** A read that has to skip more entries than this leaves the calling thread. */
     private static final int SKIPPED_AT_ONCE_MAX = 64;
+
+    /** So does a read that has to decompress more bytes than this. */
+    private static final int EXPANDED_AT_ONCE_BYTES_MAX = 64 << 10;
+
+    /** The entries of such a batch are all in the same transaction, or all in none. */
+    private static final Set<Form> FORMS_OF_ONE_APPEND =
+            Set.of(Form.ENTRIES, Form.RECORDS, Form.KAFKA);
 
     private final Wal wal;
     private final SegmentLog log;
@@ -128,8 +139,13 @@ public final class SegmentReads {
                 requireHeld.run();
                 var pass = new Pass(segment, offset, end, sink);
                 pass.skipsLeft = SKIPPED_AT_ONCE_MAX + Math.min(end - offset, sink.entriesMax());
+                pass.expandedBytesLeft = EXPANDED_AT_ONCE_BYTES_MAX;
                 ReadResult result = pass.run();
-                if (result.count() > 0 || (pass.skipsLeft > 0 && !pass.needsScan())) {
+                if (pass.needsWorker()) {
+                    if (result.count() > 0) {
+                        return CompletableFuture.supplyAsync(pass::resume, workers);
+                    }
+                } else if (result.count() > 0 || (pass.skipsLeft > 0 && !pass.needsScan())) {
                     return CompletableFuture.completedFuture(result);
                 }
             }
@@ -310,10 +326,9 @@ public final class SegmentReads {
     }
 
     /** One read of the offsets {@code [from, end)}. */
-    private final class Pass implements EntryVisitor {
+    private final class Pass implements BatchVisitor {
 
         private final StoredSegment segment;
-        private final long from;
         private final long end;
         private final RecordSink sink;
         private final int entriesMax;
@@ -321,6 +336,7 @@ public final class SegmentReads {
         private int count;
         private boolean isRefused;
         private long skipsLeft = Long.MAX_VALUE;
+        private long expandedBytesLeft = Long.MAX_VALUE;
 
         /** Null until the read meets a transactional entry. */
         private @Nullable TransactionFilter filter;
@@ -329,7 +345,6 @@ public final class SegmentReads {
 
         Pass(StoredSegment segment, long from, long end, RecordSink sink) {
             this.segment = segment;
-            this.from = from;
             this.end = end;
             this.sink = sink;
             this.entriesMax = sink.entriesMax();
@@ -341,6 +356,17 @@ public final class SegmentReads {
             return this;
         }
 
+        boolean needsWorker() {
+            return expandedBytesLeft < 0;
+        }
+
+        /** Continues on a worker, at the batch that was too large for the calling thread. */
+        ReadResult resume() {
+            expandedBytesLeft = Long.MAX_VALUE;
+            isRefused = false;
+            return run();
+        }
+
         boolean needsScan() {
             return lastAction == Action.SCAN;
         }
@@ -349,17 +375,21 @@ public final class SegmentReads {
             return new TransactionFilter(segment, sink, inSegment, checkpoints.apply(segment));
         }
 
-        private Action actionFor(long offset, ByteBuffer stored) {
+        private TransactionFilter filter() {
             if (filter == null) {
                 filter = filterFor(transactionsUpTo(segment, end));
             }
-            lastAction = filter.actionFor(offset, stored);
+            return filter;
+        }
+
+        private Action actionFor(long offset, ByteBuffer stored) {
+            lastAction = filter().actionFor(offset, stored);
             return lastAction;
         }
 
         ReadResult run() {
             try {
-                if (from < end) {
+                if (next < end) {
                     visitLog();
                 }
             } catch (RuntimeException unreadable) {
@@ -375,6 +405,7 @@ public final class SegmentReads {
         }
 
         private void visitLog() {
+            long from = next;
             long resume = replicas.read(segment, from, () -> log.visit(segment, from, this));
             if (isRefused) {
                 return;
@@ -387,8 +418,63 @@ public final class SegmentReads {
         }
 
         @Override
+        public Choice visitBatch(
+                long offset, long appendedMillis, long[] transactions, WholeBatch batch) {
+            if (endsBefore(offset)) {
+                return Choice.STOP;
+            }
+            next = offset;
+            for (long transaction : transactions) {
+                Action action = filter().actionFor(transaction);
+                if (action != Action.OFFER) {
+                    return FORMS_OF_ONE_APPEND.contains(batch.form())
+                            ? withhold(batch, action)
+                            : Choice.EXPAND;
+                }
+            }
+            if (batch.offsetCount() > end - offset || batch.count() > entriesMax - count) {
+                return Choice.EXPAND;
+            }
+            Choice choice = sink.offerBatch(offset, appendedMillis, batch);
+            if (choice == Choice.TAKE) {
+                next += batch.offsetCount();
+                count += batch.count();
+            }
+            isRefused = choice == Choice.STOP;
+            return choice;
+        }
+
+        private Choice withhold(WholeBatch batch, Action action) {
+            lastAction = action;
+            if (action != Action.SKIP) {
+                isRefused = true;
+                return Choice.STOP;
+            }
+            next = Math.min(end, next + batch.offsetCount());
+            skipsLeft -= batch.count();
+            return Choice.TAKE;
+        }
+
+        @Override
+        public boolean wantsMore() {
+            return count < entriesMax && next < end && skipsLeft > 0;
+        }
+
+        @Override
+        public boolean mayExpand(WholeBatch batch) {
+            expandedBytesLeft -= batch.plainBytes();
+            isRefused = needsWorker();
+            return !isRefused;
+        }
+
+        private boolean endsBefore(long offset) {
+            isRefused = count > 0 && count >= entriesMax;
+            return isRefused || offset >= end;
+        }
+
+        @Override
         public boolean visit(long offset, long appendedMillis, ByteBuffer stored) {
-            if (offset >= end) {
+            if (endsBefore(offset)) {
                 return false;
             }
             next = offset;

@@ -51,6 +51,11 @@ final class TransactionFilter {
         if (isolation != Isolation.STORED && EntryHeader.isMarker(stored)) {
             return Action.SKIP;
         }
+        return actionFor(EntryHeader.transactionOf(offset, stored));
+    }
+
+    /** The action for the records of a transaction. */
+    Action actionFor(long transaction) {
         // Compaction keeps only committed records.
         if (isolation != Isolation.COMMITTED || segment.generation() > 0) {
             return Action.OFFER;
@@ -58,7 +63,6 @@ final class TransactionFilter {
         if (inSegment == null) {
             return Action.SCAN;
         }
-        long transaction = EntryHeader.transactionOf(offset, stored);
         if (transaction != lastTransaction) {
             lastTransaction = transaction;
             lastAction = actionFor(transaction, inSegment.statusOf(transaction));

@@ -3,8 +3,10 @@ package io.walrus.node.storage.write;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.AppendOutcome.Appended;
+import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.storage.producer.ProducerTable;
@@ -89,6 +91,12 @@ final class WriteBatch {
             ProducerSequence first = firsts.get(at);
             long transaction = request.transactionNumber();
             int count = Math.min(capacity - all.size(), request.count());
+            if (request.payloads() instanceof BatchPayloads whole
+                    && count == whole.size()
+                    && StoredBatch.fits(whole.batch())) {
+                StoredBatch.addTo(all, whole, first, transaction);
+                continue;
+            }
             for (int i = 0; i < count; i++) {
                 all.add(
                         EntryHeader.wrap(

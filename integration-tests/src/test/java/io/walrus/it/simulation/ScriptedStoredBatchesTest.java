@@ -1,0 +1,85 @@
+package io.walrus.it.simulation;
+
+import static io.walrus.it.simulation.Script.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.walrus.internal.BatchCodec;
+import io.walrus.internal.WholeBatch;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.storage.format.BatchPayloads;
+import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.protocol.Command;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** Replicas store a batch as it was appended, and readers get its entries. */
+final class ScriptedStoredBatchesTest {
+
+    private final Timeline time = new Timeline(1, Optional.empty());
+    private final List<String> appended = new ArrayList<>();
+
+    @Test
+    void everyReplicaStoresTheCompressedBatch() {
+        run(
+                script -> {
+                    append(script, 300);
+                    append(script, 1);
+                    append(script, 600);
+                    assertCompressedAndReadable(script);
+
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    time.runFor(3_000);
+                    assertCompressedAndReadable(script);
+                });
+    }
+
+    private void run(Consumer<Script> steps) {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    time.runFor(500);
+                    steps.accept(script);
+                });
+    }
+
+    private void assertCompressedAndReadable(Script script) {
+        StoredSegment first = StoredSegment.of(script.topic(), 1);
+        for (Machine machine : script.cluster.machines) {
+            assertThat(script.read(machine)).isEqualTo(appended);
+            assertThat(machine.running().orElseThrow().store().packed().storedBytes(first))
+                    .isBetween(1L, 20L * appended.size());
+        }
+    }
+
+    private void append(Script script, int count) {
+        var payloads = new ArrayList<ByteBuffer>();
+        for (int i = 0; i < count; i++) {
+            String entry = "order " + appended.size() + " was paid and shipped".repeat(8);
+            appended.add(entry);
+            payloads.add(StandardCharsets.UTF_8.encode(entry));
+        }
+        var batch = BatchPayloads.of(WholeBatch.of(payloads, false, BatchCodec.GZIP));
+        var request = new AppendRequest(batch, true, false, 0, ProducerSequence.NONE);
+        var stored = new CompletableFuture<Integer>();
+        script.replicas()
+                .get(0)
+                .running()
+                .orElseThrow()
+                .plane()
+                .dataPlane()
+                .append(TOPIC, request, (entries, outcome) -> stored.complete(entries));
+        assertThat(script.clients.await(Future.fromCompletionStage(stored))).isEqualTo(count);
+        time.runFor(100);
+    }
+}

@@ -1,0 +1,134 @@
+package io.walrus.node.storage.packed;
+
+import io.walrus.node.storage.engine.BatchVisitor;
+import io.walrus.node.storage.engine.BatchVisitor.Choice;
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.StoredBatch;
+import io.walrus.wal.EntryVisitor;
+import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+
+/**
+ * One visit of a stream that is not packed. Its visitor gets the entries of each {@link
+ * StoredBatch}, and no placeholders.
+ */
+final class ExpandingVisit implements EntryVisitor {
+
+    private static final long[] NO_TRANSACTIONS = {};
+
+    private final EntryVisitor visitor;
+    private final boolean needsBodies;
+
+    /** The first offset that the visitor has not seen. */
+    private long next;
+
+    private boolean isStopped;
+
+    ExpandingVisit(long offset, EntryVisitor visitor, boolean needsBodies) {
+        this.next = offset;
+        this.visitor = visitor;
+        this.needsBodies = needsBodies;
+    }
+
+    long next() {
+        return next;
+    }
+
+    /** As {@link Wal#visit}. */
+    long run(Wal wal, String stream) {
+        long from = next;
+        try {
+            long reached = wal.visit(stream, from, this);
+            if (!isStopped) {
+                requireNoPlaceholderBefore(reached);
+            }
+        } catch (BadBatch bad) {
+            if (next == from) {
+                throw new WalException(
+                        WalException.Kind.DAMAGED,
+                        "the batch at offset %d of %s is damaged: %s"
+                                .formatted(from, stream, bad.getMessage()));
+            }
+        }
+        return next;
+    }
+
+    @Override
+    public boolean visit(long offset, long appendedMillis, ByteBuffer stored) {
+        if (EntryHeader.isPlaceholder(stored)) {
+            return true;
+        }
+        if (EntryHeader.isBatch(stored)) {
+            isStopped =
+                    !visitBatch(appendedMillis, decoded(() -> StoredBatch.read(offset, stored)));
+        } else {
+            requireNoPlaceholderBefore(offset);
+            isStopped = !visitor.visit(offset, appendedMillis, stored);
+            next++;
+        }
+        return !isStopped;
+    }
+
+    private boolean visitBatch(long appendedMillis, StoredBatch stored) {
+        requireNoPlaceholderBefore(stored.base());
+        if (!needsBodies) {
+            return visitEach(stored.end(), appendedMillis, stored::headerAt);
+        }
+        if (visitor instanceof BatchVisitor reader) {
+            long[] transactions =
+                    stored.transaction() == 0 ? NO_TRANSACTIONS : new long[] {stored.transaction()};
+            Choice choice =
+                    next == stored.base()
+                            ? reader.visitBatch(next, appendedMillis, transactions, stored.batch())
+                            : Choice.EXPAND;
+            if (choice == Choice.TAKE) {
+                next = stored.end();
+                return reader.wantsMore();
+            }
+            if (choice == Choice.STOP || !reader.mayExpand(stored.batch())) {
+                return false;
+            }
+        }
+        List<ByteBuffer> entries = decoded(stored::entries);
+        return visitEach(
+                stored.end(),
+                appendedMillis,
+                offset -> entries.get((int) (offset - stored.base())));
+    }
+
+    private boolean visitEach(long end, long appendedMillis, LongFunction<ByteBuffer> entryAt) {
+        boolean continues = true;
+        while (continues && next < end) {
+            continues = visitor.visit(next, appendedMillis, entryAt.apply(next));
+            next++;
+        }
+        return continues;
+    }
+
+    private void requireNoPlaceholderBefore(long offset) {
+        if (next < offset) {
+            throw new BadBatch("its placeholders end at offset " + offset);
+        }
+    }
+
+    private static <T> T decoded(Supplier<T> decode) {
+        try {
+            return decode.get();
+        } catch (IllegalArgumentException malformed) {
+            throw new BadBatch(String.valueOf(malformed.getMessage()));
+        }
+    }
+
+    /** Distinguishes damage from the visitor's own exceptions. */
+    private static final class BadBatch extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        BadBatch(String why) {
+            super(why);
+        }
+    }
+}
