@@ -203,6 +203,7 @@ final class Fetch {
                         new Partitions(services),
                         partitionReads,
                         request.rights(),
+                        ConsumerCodecs.of(request),
                         followsRedirects());
         for (PartitionFetch fetch : fetches) {
             all = all.thenCompose(before -> readPartition(fetch, round, bytesMax));

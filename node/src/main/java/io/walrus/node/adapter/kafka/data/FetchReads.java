@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.data;
 
+import io.walrus.internal.BatchCodec;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -15,6 +16,7 @@ import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,8 +26,8 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>A consumer sends its next fetch only when it has processed the last reply, so the node
  * prepares the next few in the meantime. A prepared reply is valid for any consumer that asks for
- * the same offset and isolation, until a pass of compaction or a new leader epoch changes the
- * records. Any thread may call.
+ * the same offset and isolation and reads the same codecs, until a pass of compaction or a new
+ * leader epoch changes the records. Any thread may call.
  */
 final class FetchReads {
 
@@ -35,10 +37,22 @@ final class FetchReads {
     /** With only one, the node and the consumer would often wait for each other. */
     private static final int REPLIES_AHEAD = 3;
 
-    /** What to read of a partition: the entries before {@code end}, up to {@code bytesMax}. */
-    record Range(TopicMetadata partition, long end, int bytesMax, Isolation isolation) {}
+    /**
+     * What to read of a partition: the entries before {@code end}, up to {@code bytesMax}.
+     *
+     * @param codecs those of the stored batches that need not be expanded
+     * @param batchBytesMax what {@code bytesMax} would be if the reply had no other partitions
+     */
+    record Range(
+            TopicMetadata partition,
+            long end,
+            int bytesMax,
+            Isolation isolation,
+            Set<BatchCodec> codecs,
+            int batchBytesMax) {}
 
     private record Start(
+            Set<BatchCodec> codecs,
             long epoch,
             long topicId,
             Optional<CompactionState> passes,
@@ -46,6 +60,7 @@ final class FetchReads {
             Isolation isolation) {
         Start(Range range, long topicOffset) {
             this(
+                    range.codecs(),
                     range.partition().epoch(),
                     range.partition().id(),
                     range.partition().compaction(),
@@ -175,6 +190,7 @@ final class FetchReads {
         }
         TopicMetadata partition = range.partition();
         records.useEpochs(offset -> LeaderEpochs.at(latest(partition), offset));
+        records.acceptBatches(range.codecs(), range.batchBytesMax());
         records.markHoles(partition.transactions().isPresent());
         records.useAppendTime(TopicSettings.usesAppendTime(partition.settings()));
         return reads.read(partition, TopicOffsets.placeOf(partition, from).orElseThrow(), records)

@@ -1,11 +1,15 @@
 package io.walrus.node.adapter.kafka.data;
 
+import io.walrus.internal.BatchCodec;
 import io.walrus.internal.KafkaRecordWriter;
+import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import java.nio.ByteBuffer;
+import java.util.Set;
 import java.util.function.LongToIntFunction;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -15,8 +19,9 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
 /**
- * Assembles the entries of one partition into uncompressed Kafka record batches, straight from the
- * log. Used by one thread at a time.
+ * Assembles the entries of one partition into Kafka record batches, straight from the log. A stored
+ * batch is copied as it is if the consumer can read it, and other entries are encoded without
+ * compression. Used by one thread at a time.
  *
  * <p>A consumer continues after the last offset of a batch, even if that has no record. Holes after
  * the last record are therefore skipped by extending its batch, or with a {@link HolesReply}.
@@ -30,6 +35,15 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 final class FetchedRecords implements RecordSink {
 
     private static final ByteBuffer NONE = ByteBuffer.allocate(0);
+
+    /**
+     * Many consumers decompress a whole reply at once, so its records may be at most this many
+     * times as large as their fetch limits.
+     */
+    private static final int EXPANSION_MAX = 8;
+
+    private static final int BASE_TIMESTAMP_AT = 27;
+    private static final int MAX_TIMESTAMP_AT = 35;
 
     private final FetchBuffers buffers;
     private final Isolation isolation;
@@ -49,6 +63,12 @@ final class FetchedRecords implements RecordSink {
     private int oversizedBytes;
     private boolean isFull;
 
+    private Set<BatchCodec> codecs = Set.of();
+    private int batchBytesMax;
+
+    /** What highly compressed batches count beyond their length. */
+    private int surchargeBytes;
+
     private long segmentOffset;
     private LongToIntFunction epochs = offset -> RecordBatch.NO_PARTITION_LEADER_EPOCH;
     private int epoch;
@@ -57,6 +77,8 @@ final class FetchedRecords implements RecordSink {
     private long batchOffset;
     private int batchStart;
     private int batchCount;
+    private int batchAttributes;
+    private boolean isBatchCopied;
     private long baseTimestamp;
     private long maxTimestamp;
 
@@ -79,6 +101,16 @@ final class FetchedRecords implements RecordSink {
         this.endOffset = endOffset;
         this.bytesMax = bytesMax;
         this.firstBytesMax = firstBytesMax;
+    }
+
+    /**
+     * Sets which stored batches are copied.
+     *
+     * @param batchBytesMax the consumer's limit for the partition
+     */
+    void acceptBatches(Set<BatchCodec> codecs, int batchBytesMax) {
+        this.codecs = codecs;
+        this.batchBytesMax = batchBytesMax;
     }
 
     /** Sets whether a record without a producer's timestamp has the type {@code LogAppendTime}. */
@@ -124,6 +156,11 @@ final class FetchedRecords implements RecordSink {
 
     /** Passes the holes at the end of a read, which may include whole segments. */
     void endReadAt(long topicOffset) {
+        // The next batch would probably not fit, and another node would send it for nothing.
+        isFull |=
+                isBatchCopied
+                        && topicOffset < endOffset
+                        && bytesWanted() < out.position() - batchStart;
         if (topicOffset > nextOffset && epochs.applyAsInt(topicOffset - 1) != epoch) {
             endBatch();
         }
@@ -153,8 +190,9 @@ final class FetchedRecords implements RecordSink {
         return nextOffset;
     }
 
+    /** What counts towards the limits, which is at least the length of the batches. */
     int bytes() {
-        return out.position();
+        return out.position() + surchargeBytes;
     }
 
     /** Whether an entry was refused because it did not fit. */
@@ -209,7 +247,7 @@ final class FetchedRecords implements RecordSink {
     private void appendIfItFits(ByteBuffer batch) {
         if (batch.remaining() <= bytesWanted()) {
             if (batch.remaining() > out.remaining()) {
-                growTo(bytes() + batch.remaining());
+                growTo(out.position() + batch.remaining());
             }
             out.put(batch);
         }
@@ -237,6 +275,49 @@ final class FetchedRecords implements RecordSink {
     void release() {
         buffers.giveBack(out);
         out = NONE;
+        surchargeBytes = 0;
+    }
+
+    @Override
+    public Choice offerBatch(long offset, long appendedMillis, WholeBatch batch) {
+        long topicOffset = segmentOffset + offset;
+        if (topicOffset >= endOffset) {
+            return Choice.STOP;
+        }
+        if (!codecs.contains(batch.codec())
+                || !batch.hasKafkaBatch()
+                || topicOffset + batch.offsetCount() > endOffset) {
+            return Choice.EXPAND;
+        }
+        ByteBuffer stored = batch.kafkaBatch();
+        if (stored.get(stored.position() + BASE_TIMESTAMP_AT) < 0) {
+            return Choice.EXPAND;
+        }
+        int length = stored.remaining();
+        int charged = Math.max(length, batch.plainBytes() / EXPANSION_MAX);
+        if (charged > bytesWanted()) {
+            if (isFirst() || charged > batchBytesMax) {
+                return Choice.EXPAND;
+            }
+            // Filling the reply would make the next fetch start inside the batch.
+            isFull = true;
+            return Choice.STOP;
+        }
+        endBatch();
+        nextOffset = topicOffset;
+        ensureCapacity(length, length / batch.offsetCount());
+        batchOffset = topicOffset;
+        batchStart = out.position();
+        batchCount = batch.count();
+        isBatchCopied = true;
+        batchAttributes = batch.codec().id();
+        out.put(batchStart, stored, stored.position(), length).position(batchStart + length);
+        baseTimestamp = out.getLong(batchStart + BASE_TIMESTAMP_AT);
+        maxTimestamp = out.getLong(batchStart + MAX_TIMESTAMP_AT);
+        surchargeBytes += charged - length;
+        nextOffset += batch.offsetCount();
+        recordsEnd = nextOffset;
+        return Choice.TAKE;
     }
 
     @Override
@@ -272,7 +353,9 @@ final class FetchedRecords implements RecordSink {
     private void endBatchUnlessItSuits(long timestamp, TimestampType type) {
         boolean allowsDelta =
                 type == TimestampType.CREATE_TIME && timestamp >= 0 && baseTimestamp >= 0;
-        if (type != batchType || (baseOf(timestamp) != baseTimestamp && !allowsDelta)) {
+        if (isBatchCopied
+                || type != batchType
+                || (baseOf(timestamp) != baseTimestamp && !allowsDelta)) {
             endBatch();
             batchType = type;
         }
@@ -286,15 +369,36 @@ final class FetchedRecords implements RecordSink {
     private boolean makeRoom(int recordBytes, long timestamp) {
         int needed = recordBytes + (batchCount == 0 ? DefaultRecordBatch.RECORD_BATCH_OVERHEAD : 0);
 
-        boolean isFirst = firstBytesMax > 0 && out.position() == 0;
+        boolean isFirst = isFirst();
         if (isFirst && needed > firstBytesMax) {
             oversizedBytes = needed;
             return false;
         }
-        if (!isFirst && needed > bytesMax - out.position()) {
+        if (!isFirst && needed > bytesWanted()) {
             isFull = true;
             return false;
         }
+        ensureCapacity(needed, recordBytes);
+        if (batchCount == 0) {
+            batchOffset = nextOffset;
+            batchStart = out.position();
+            out.position(batchStart + DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+            batchAttributes =
+                    batchType == TimestampType.LOG_APPEND_TIME
+                            ? KafkaRecordWriter.LOG_APPEND_TIME
+                            : 0;
+            baseTimestamp = baseOf(timestamp);
+            maxTimestamp = RecordBatch.NO_TIMESTAMP;
+        }
+        return true;
+    }
+
+    /** Whether the whole reply is still empty. */
+    private boolean isFirst() {
+        return firstBytesMax > 0 && out.position() == 0;
+    }
+
+    private void ensureCapacity(int needed, int recordBytes) {
         if (needed > out.remaining()) {
             // The remaining records are probably about as large as this one.
             long expected =
@@ -304,14 +408,6 @@ final class FetchedRecords implements RecordSink {
             int roomy = (int) Math.min(bytesMax, Math.max(expected, 2L * out.capacity()));
             growTo(Math.max(out.position() + needed, roomy));
         }
-        if (batchCount == 0) {
-            batchOffset = nextOffset;
-            batchStart = out.position();
-            out.position(batchStart + DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
-            baseTimestamp = baseOf(timestamp);
-            maxTimestamp = RecordBatch.NO_TIMESTAMP;
-        }
-        return true;
     }
 
     private void growTo(int capacity) {
@@ -324,14 +420,19 @@ final class FetchedRecords implements RecordSink {
         if (batchCount == 0) {
             return;
         }
-        KafkaRecordWriter.writeBatchHeader(
-                out.slice(batchStart, out.position() - batchStart),
-                batchType == TimestampType.LOG_APPEND_TIME ? KafkaRecordWriter.LOG_APPEND_TIME : 0,
-                batchCount,
-                (int) ((endsWithMarker() ? recordsEnd : nextOffset) - 1 - batchOffset),
-                baseTimestamp,
-                maxTimestamp);
+        int lastOffsetDelta =
+                (int) ((endsWithMarker() ? recordsEnd : nextOffset) - 1 - batchOffset);
+        if (!isBatchCopied || batchOffset + lastOffsetDelta >= recordsEnd) {
+            KafkaRecordWriter.writeBatchHeader(
+                    out.slice(batchStart, out.position() - batchStart),
+                    batchAttributes,
+                    batchCount,
+                    lastOffsetDelta,
+                    baseTimestamp,
+                    maxTimestamp);
+        }
         KafkaRecordWriter.placeBatch(out, batchStart, batchOffset, epoch);
         batchCount = 0;
+        isBatchCopied = false;
     }
 }

@@ -34,6 +34,7 @@ final class PartitionFetch {
             Partitions partitions,
             PartitionReads reads,
             KafkaRights rights,
+            ConsumerCodecs codecs,
             boolean followsRedirects) {}
 
     private final FetchReads reads;
@@ -135,18 +136,22 @@ final class PartitionFetch {
                             extent -> {
                                 passRemovedHoles(extent);
                                 requireInRange(extent);
-                                return read(
-                                        new FetchReads.Range(
-                                                extent.partition(),
-                                                extent.endFor(records.isolation()),
-                                                bytesMax,
-                                                records.isolation()),
-                                        firstBytesMax);
+                                return read(rangeOf(extent, bytesMax, round), firstBytesMax);
                             })
                     .handle((done, failure) -> endRead(partition, failure));
         } catch (ApiException refused) {
             return CompletableFuture.completedStage(fail(refused));
         }
+    }
+
+    private FetchReads.Range rangeOf(PartitionReads.Extent extent, int bytesMax, Round round) {
+        return new FetchReads.Range(
+                extent.partition(),
+                extent.endFor(records.isolation()),
+                bytesMax,
+                records.isolation(),
+                round.codecs().forTopic(extent.partition().settings()),
+                bytesMax());
     }
 
     private @Nullable Void endRead(TopicMetadata partition, @Nullable Throwable failure) {
