@@ -7,6 +7,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.PackedWriter;
+import io.walrus.node.storage.packed.StoredLog;
 import io.walrus.node.task.Reservation;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
@@ -38,6 +39,7 @@ public final class PackJob {
     }
 
     private final Wal wal;
+    private final StoredLog log;
     private final PackedSegments packed;
     private final ReplicaStore replicas;
     private final PackOptions options;
@@ -60,6 +62,7 @@ public final class PackJob {
             long count,
             Reservation memory) {
         this.wal = wal;
+        this.log = new StoredLog(wal, packed);
         this.packed = packed;
         this.replicas = replicas;
         this.options = options;
@@ -120,8 +123,8 @@ public final class PackJob {
                 segment,
                 from,
                 () ->
-                        wal.visit(
-                                streamOf(segment),
+                        log.visit(
+                                segment,
                                 from,
                                 (offset, millis, stored) ->
                                         add(out, offset, millis, stored)
