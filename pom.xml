@@ -60,6 +60,10 @@
     <!-- Newer than those of kafka-clients, which have security advisories. -->
     <lz4.version>1.11.4</lz4.version>
     <zstd.version>1.5.7-28</zstd.version>
+    <!-- The version that kafka-clients uses. -->
+    <snappy.version>1.1.10.7</snappy.version>
+    <!-- Version 3 needs Java 22. -->
+    <aircompressor.version>2.0.3</aircompressor.version>
     <!-- The version that Kafka's group coordinator uses. -->
     <yammer-metrics.version>2.2.0</yammer-metrics.version>
 
@@ -326,6 +330,16 @@
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.xerial.snappy</groupId>
+        <artifactId>snappy-java</artifactId>
+        <version>${snappy.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.airlift</groupId>
+        <artifactId>aircompressor</artifactId>
+        <version>${aircompressor.version}</version>
       </dependency>
       <dependency>
         <groupId>com.yammer.metrics</groupId>

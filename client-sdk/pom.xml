@@ -57,12 +57,33 @@
       <artifactId>HdrHistogram</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- The codecs of batches. Without them, a client writes gzip, and reads gzip, lz4 and snappy. -->
+    <dependency>
+      <groupId>at.yawk.lz4</groupId>
+      <artifactId>lz4-java</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.xerial.snappy</groupId>
+      <artifactId>snappy-java</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.airlift</groupId>
+      <artifactId>aircompressor</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Not optional: programs that embed the command line of an earlier release do not add it. -->
     <dependency>
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-compress</artifactId>
       <exclusions>
-        <!-- Reading gzip does not need it. -->
+        <!-- Reading gzip, or blocks of lz4 and snappy, does not need it. -->
         <exclusion>
           <groupId>commons-codec</groupId>
           <artifactId>commons-codec</artifactId>

@@ -131,6 +131,11 @@
       <artifactId>logback-classic</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- Reads zstd without native code, so that every node can read every stored batch. -->
+    <dependency>
+      <groupId>io.airlift</groupId>
+      <artifactId>aircompressor</artifactId>
+    </dependency>
     <!-- Compresses sealed segments. An embedded node without it uses the JDK's Deflater. -->
     <dependency>
       <groupId>com.github.luben</groupId>
@@ -506,13 +511,23 @@
                     <include>**/aarch64/**</include>
                   </includes>
                 </filter>
-                <!-- Only gzip is needed, which is a small part of this library. -->
+                <filter>
+                  <artifact>io.airlift:aircompressor</artifact>
+                  <includes>
+                    <include>io/airlift/compress/*</include>
+                    <include>io/airlift/compress/zstd/**</include>
+                  </includes>
+                </filter>
+                <!-- Only three codecs are needed, which are a small part of this library. -->
                 <filter>
                   <artifact>org.apache.commons:commons-compress</artifact>
                   <includes>
                     <include>org/apache/commons/compress/*</include>
                     <include>org/apache/commons/compress/compressors/*</include>
                     <include>org/apache/commons/compress/compressors/gzip/**</include>
+                    <include>org/apache/commons/compress/compressors/lz4/**</include>
+                    <include>org/apache/commons/compress/compressors/lz77support/**</include>
+                    <include>org/apache/commons/compress/compressors/snappy/**</include>
                     <include>org/apache/commons/compress/utils/**</include>
                   </includes>
                 </filter>

@@ -19,6 +19,10 @@ module io.walrus.client {
     requires static me.tongfei.progressbar;
     requires static org.apache.commons.compress;
     requires static org.apache.commons.io;
+    requires static aircompressor;
+    requires static com.github.luben.zstd_jni;
+    requires static org.lz4.java;
+    requires static snappy.java;
     requires static org.jspecify;
     requires static micrometer.core;
 

@@ -1,27 +1,28 @@
 package io.walrus.internal;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.zip.GZIPInputStream;
-import java.util.zip.GZIPOutputStream;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.zip.DataFormatException;
 
 /** The compression of a {@link WholeBatch}, with Kafka's numbers and framing. Thread-safe. */
 public enum BatchCodec {
-    NONE(0),
-    GZIP(1),
-    SNAPPY(2),
-    LZ4(3),
-    ZSTD(4);
+    NONE(0, ""),
+    GZIP(1, ""),
+    SNAPPY(2, "org.xerial.snappy:snappy-java"),
+    LZ4(3, "at.yawk.lz4:lz4-java"),
+    ZSTD(4, ZstdLibrary.ARTIFACT);
 
     private static final BatchCodec[] BY_ID = values();
 
     private final int id;
+    private final String artifact;
 
-    BatchCodec(int id) {
+    BatchCodec(int id, String artifact) {
         this.id = id;
+        this.artifact = artifact;
     }
 
     public static BatchCodec withId(int id) {
@@ -35,29 +36,29 @@ public enum BatchCodec {
         return id;
     }
 
-    /** Whether this process has a library that compresses in this way. */
-    public boolean canCompress() {
-        return this == NONE || this == GZIP;
+    /** The Maven coordinates of its fastest library, or an empty string if the JDK is enough. */
+    public String artifact() {
+        return artifact;
     }
 
-    /** Whether this process has a library that decompresses this. */
+    /** Whether this process has a library that compresses in this way. */
+    public boolean canCompress() {
+        return this == NONE || framing(true).canCompress();
+    }
+
+    /** Whether this process has a library that decompresses this. Every node has. */
     public boolean canDecompress() {
-        return canCompress();
+        return this == NONE || framing(true).canDecompress();
     }
 
     /** Compresses the remaining bytes, without moving the buffer's position. */
     public ByteBuffer compress(ByteBuffer plain) {
-        if (this == NONE) {
-            return plain.slice();
-        }
         require(canCompress());
-        var bytes = new ByteArrayOutputStream();
-        try (var out = new GZIPOutputStream(bytes)) {
-            out.write(copyOf(plain));
+        try {
+            return this == NONE ? plain.slice() : framing(true).compress(onHeap(plain));
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
         }
-        return ByteBuffer.wrap(bytes.toByteArray());
     }
 
     /**
@@ -66,15 +67,10 @@ public enum BatchCodec {
      * @throws IllegalArgumentException unless the result has exactly this length
      */
     public ByteBuffer decompress(ByteBuffer compressed, int plainBytes) {
-        require(canDecompress());
-        ByteBuffer plain = compressed.slice();
-        if (this == GZIP) {
-            try (var in = new GZIPInputStream(new ByteArrayInputStream(copyOf(compressed)))) {
-                plain = ByteBuffer.wrap(in.readNBytes(plainBytes + 1));
-            } catch (IOException invalid) {
-                throw WholeBatch.malformed("it is not valid gzip data: " + invalid.getMessage());
-            }
-        }
+        ByteBuffer plain =
+                this == NONE
+                        ? compressed.slice()
+                        : decompress(compressed, new byte[plainBytes], plainBytes);
         if (plain.remaining() != plainBytes) {
             throw WholeBatch.malformed(
                     "expected %d bytes, found %d".formatted(plainBytes, plain.remaining()));
@@ -82,15 +78,66 @@ public enum BatchCodec {
         return plain;
     }
 
-    private void require(boolean hasLibrary) {
-        if (!hasLibrary) {
-            throw new IllegalStateException("the library for " + this + " is missing");
+    /**
+     * Decompresses to the start of an array. {@link #NONE} returns a view of its input instead.
+     *
+     * @throws IllegalArgumentException if the data is malformed, needs more room, or uses a feature
+     *     that not every library has, such as several frames
+     */
+    public ByteBuffer decompress(ByteBuffer compressed, byte[] to, int room) {
+        if (this == NONE) {
+            return compressed.slice();
+        }
+        require(canDecompress());
+        Objects.checkFromIndexSize(0, room, to.length);
+        try {
+            return ByteBuffer.wrap(to, 0, framing(true).decompress(onHeap(compressed), to, room));
+        } catch (IOException | DataFormatException | RuntimeException invalid) {
+            // Each library has unchecked exceptions of its own.
+            throw WholeBatch.malformed(
+                    "it is not valid %s data of at most %d bytes: %s"
+                            .formatted(
+                                    label(),
+                                    room,
+                                    Objects.requireNonNullElse(
+                                            invalid.getMessage(), "it ends too early")));
         }
     }
 
-    private static byte[] copyOf(ByteBuffer buffer) {
-        var bytes = new byte[buffer.remaining()];
-        buffer.get(buffer.position(), bytes);
-        return bytes;
+    /** Whether Kafka's consumers also accept this data, which has been decompressed here. */
+    boolean isPortable(ByteBuffer compressed, ByteBuffer plain) {
+        try {
+            return this == NONE || framing(true).isPortable(onHeap(compressed), onHeap(plain));
+        } catch (IOException invalid) {
+            return false;
+        }
+    }
+
+    Framing framing(boolean prefersNative) {
+        return switch (this) {
+            case NONE -> throw new IllegalStateException("uncompressed data has no framing");
+            case GZIP -> new GzipFraming();
+            case SNAPPY -> new SnappyFraming(prefersNative);
+            case LZ4 -> new Lz4Framing(prefersNative);
+            case ZSTD -> new ZstdFraming(prefersNative);
+        };
+    }
+
+    private void require(boolean hasLibrary) {
+        if (!hasLibrary) {
+            throw new IllegalStateException(
+                    "the library for %s is missing; add %s to the class path"
+                            .formatted(label(), artifact));
+        }
+    }
+
+    private String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    private static ByteBuffer onHeap(ByteBuffer buffer) {
+        return buffer.hasArray()
+                ? buffer.slice()
+                : ByteBuffer.allocate(buffer.remaining()).put(buffer.duplicate()).flip();
     }
 }

@@ -45,14 +45,14 @@ public final class NegativeTimestamps {
         }
         int timeBytes = (flags & RecordFormat.NOT_BEFORE) == 0 ? 0 : Long.BYTES;
         ByteBuffer in = bytes.duplicate().position(start + 1 + timeBytes);
-        int keyLength = (flags & RecordFormat.KEY) == 0 ? 0 : varint(in);
+        int keyLength = (flags & RecordFormat.KEY) == 0 ? 0 : Varints.read(in);
         in.position(in.position() + keyLength);
-        if (varint(in) == 0
-                || varint(in) != NAME.length
+        if (Varints.read(in) == 0
+                || Varints.read(in) != NAME.length
                 || !in.slice(in.position(), NAME.length).equals(ByteBuffer.wrap(NAME))) {
             return NONE;
         }
-        int length = varint(in.position(in.position() + NAME.length)) - 1;
+        int length = Varints.read(in.position(in.position() + NAME.length)) - 1;
         if (length < 1 || length > VALUE_BYTES_MAX) {
             return NONE;
         }
@@ -62,17 +62,6 @@ public final class NegativeTimestamps {
             return Math.min(NONE, Long.parseLong(new String(value, US_ASCII)));
         } catch (NumberFormatException ordinaryHeader) {
             return NONE;
-        }
-    }
-
-    private static int varint(ByteBuffer in) {
-        int value = 0;
-        for (int shift = 0; ; shift += 7) {
-            byte next = in.get();
-            value |= (next & 0x7f) << shift;
-            if (next >= 0) {
-                return value;
-            }
         }
     }
 }

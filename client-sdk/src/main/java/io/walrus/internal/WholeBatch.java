@@ -151,7 +151,7 @@ public record WholeBatch(
     /** Like {@link #expand}, for only the plain entries or encoded records. */
     public List<ByteBuffer> payloads(int roomBytes) {
         if (form == Form.KAFKA) {
-            throw malformed("expected native entries, found Kafka's records");
+            return KafkaBatch.payloads(this, roomBytes);
         }
         ByteBuffer in = codec.decompress(data, plainBytes);
         var out = new byte[plainBytes + count * roomBytes];

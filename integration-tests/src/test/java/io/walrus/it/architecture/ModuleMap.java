@@ -79,14 +79,14 @@ final class ModuleMap {
             node.task.logging       : internal node.task
             node.assembly.options   : metadata text wal
             node.assembly.directory : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
-            node.storage.format     : metadata metadata.lease node.task protocol wal
-            node.storage.engine     : metadata metadata.lease node.storage.format node.task protocol wal
-            node.storage.producer   : metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
-            node.storage.packed     : metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
-            node.storage.copy       : metadata metadata.lease node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
-            node.storage.write      : metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
-            node.storage.read       : metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.write protocol wal
-            node.storage            : metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.read node.storage.write node.task protocol wal
+            node.storage.format     : internal metadata metadata.lease node.task protocol wal
+            node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal
+            node.storage.producer   : internal metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
+            node.storage.packed     : internal metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
+            node.storage.copy       : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
+            node.storage.write      : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
+            node.storage.read       : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.write protocol wal
+            node.storage            : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.read node.storage.write node.task protocol wal
             node.routing.peer       : client metadata metadata.raft.transport node.task protocol report
             node.segment            : metadata metadata.lease node.storage.* node.task protocol report wal
             node.operation.upgrade  : metadata node.segment node.task protocol report
@@ -94,7 +94,7 @@ final class ModuleMap {
             node                    : metadata metadata.raft metadata.raft.classpath node.assembly.options node.task.logging wal
             node.junit              : client node
             node.operation.read     : metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report
-            node.segment.replica    : metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report wal
+            node.segment.replica    : internal metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report wal
             node.segment.retention  : metadata metadata.lease node.operation.read node.routing.peer node.segment node.storage.* node.task protocol report
             node.segment.compaction : metadata metadata.lease node.operation.read node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report
             node.operation.topic    : metadata node.operation.upgrade node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report text
@@ -120,11 +120,11 @@ final class ModuleMap {
             node.observe.metrics    : client metadata metadata.raft node.observe.event node.observe.health node.observe.status node.operation.group node.operation.transaction node.segment.compaction node.storage.* node.task protocol report text wal
             node.observe.report     : client metadata metadata.raft node.observe node.observe.health node.observe.status node.storage.* node.task protocol report text wal
             node.observe.page       : client metadata metadata.raft node.observe node.observe.event node.observe.health node.observe.metrics node.observe.report node.observe.status node.operation.coordinator node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.operation.transaction.participant node.plane node.segment node.storage.* node.task protocol report text wal
-            node.command.doctor     : node.observe.* node.storage.* text wal
+            node.command.doctor     : internal node.observe.* node.storage.* text wal
             node.adapter.console    : metadata node.observe.* node.operation.transaction.participant node.plane node.security.access node.segment node.storage.* node.task protocol report
             node.adapter.tcp        : client metadata node.adapter.verb node.assembly.membership node.observe.* node.operation.append node.plane node.routing node.routing.peer node.security.access node.segment node.storage.* node.task protocol report
             node.adapter.spi        : metadata metadata.lease metadata.raft node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task
-            node.adapter.kafka.api  : metadata metadata.lease metadata.raft node.adapter.spi node.assembly.data node.operation.transaction node.plane node.storage.* node.task protocol report
+            node.adapter.kafka.api  : internal metadata metadata.lease metadata.raft node.adapter.spi node.assembly.data node.operation.transaction node.plane node.storage.* node.task protocol report
             node.adapter.kafka.data : client internal metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.append node.operation.read node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.segment node.storage.* node.task protocol report
             node.adapter.kafka.group : metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.coordinator node.operation.kafkagroup node.operation.topic node.operation.transaction node.operation.wait node.plane node.segment node.storage.* node.task protocol report
             node.adapter.kafka.transaction : metadata node.adapter.kafka.api node.adapter.kafka.group node.operation.coordinator node.operation.transaction node.segment node.storage.* node.task protocol report

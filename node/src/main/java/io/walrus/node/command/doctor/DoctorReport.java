@@ -1,6 +1,6 @@
 package io.walrus.node.command.doctor;
 
-import io.walrus.node.storage.packed.ZstdLibrary;
+import io.walrus.internal.ZstdLibrary;
 import io.walrus.text.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.walrus.node.command.doctor;
 
-import io.walrus.node.storage.packed.ZstdLibrary;
+import io.walrus.internal.ZstdLibrary;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Wal;
 import java.util.Optional;

@@ -1,5 +1,6 @@
 package io.walrus.node.segment.replica;
 
+import io.walrus.internal.ZstdLibrary;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
@@ -14,7 +15,6 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.PackJob;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackReport;
-import io.walrus.node.storage.packed.ZstdLibrary;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;

@@ -1,6 +1,6 @@
 package io.walrus.node.adapter.kafka.api;
 
-import io.walrus.node.storage.packed.ZstdLibrary;
+import io.walrus.internal.ZstdLibrary;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.data;
 
+import io.walrus.internal.KafkaRecordReader;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
@@ -120,7 +121,9 @@ record BatchRules(
         Errors error = Errors.INVALID_RECORD;
         int negative = 0;
         for (int i = 0; i < count && invalid.size() < NAMED_RECORDS_MAX; i++) {
-            int end = ProducedBatch.checked(ByteUtils.readVarint(in), in) + in.position();
+            int end =
+                    KafkaRecordReader.checked(ByteUtils.readVarint(in), in.remaining())
+                            + in.position();
             in.get();
             long timestamp = baseTimestamp + ByteUtils.readVarlong(in);
             ByteUtils.readVarint(in);

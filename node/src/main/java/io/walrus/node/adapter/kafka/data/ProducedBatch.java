@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.data;
 
+import io.walrus.internal.KafkaRecordReader;
 import io.walrus.internal.NegativeTimestamps;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.ProducerEpoch;
@@ -17,7 +18,6 @@ import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.utils.ByteUtils;
 
 /**
  * A Kafka record batch, converted to entries in {@link RecordFormat}.
@@ -116,6 +116,8 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
     static <T> T orCorrupt(Supplier<T> step) {
         try {
             return step.get();
+        } catch (KafkaRecordReader.InvalidRecord invalid) {
+            throw new InvalidRecordException(invalid.getMessage(), invalid);
         } catch (BufferUnderflowException
                 | IllegalArgumentException
                 | IndexOutOfBoundsException malformed) {
@@ -173,104 +175,22 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
                         in.remaining()
                                 + count * growthBytes(batch)
                                 + negative * NegativeTimestamps.BYTES_MAX);
-        int end = in.limit();
+        var reader = new KafkaRecordReader(in, baseTimestamp);
         int roomBytes = roomBytes(batch);
         for (int i = 0; i < count; i++) {
-            int length = checked(ByteUtils.readVarint(in), in);
-            in.limit(in.position() + length);
+            reader.next();
             int start = out.position() + roomBytes;
-            convertRecord(in, out.position(start), baseTimestamp, keepsTimestamps);
+            reader.convert(out.position(start), keepsTimestamps);
             rules.checkRecord(out.position() - start, sentBytes);
-            if (!keepsTimestamps) {
-                if (NegativeTimestamps.read(out, start) != NegativeTimestamps.NONE) {
-                    throw new InvalidRecordException(
-                            "the header walrus.timestamp is reserved on a topic with LogAppendTime; rename it");
-                }
+            if (!keepsTimestamps
+                    && NegativeTimestamps.read(out, start) != NegativeTimestamps.NONE) {
+                // A fetch would remove the header, and use it in place of the append time.
+                throw new InvalidRecordException(
+                        "the header walrus.timestamp is reserved on a topic with LogAppendTime; rename it");
             }
             records.add(ByteBuffer.wrap(out.array(), start, out.position() - start));
-            requireEnd(in);
-            in.limit(end);
         }
-        requireEnd(in);
+        reader.finish();
         return records;
-    }
-
-    /** Kafka puts the headers after the value, and Walrus before it. */
-    private static void convertRecord(
-            ByteBuffer in, ByteBuffer out, long baseTimestamp, boolean keepsTimestamp) {
-        int flagsAt = out.position();
-        out.put((byte) 0);
-        in.get();
-        long timestamp = baseTimestamp + ByteUtils.readVarlong(in);
-        int flags = 0;
-        if (keepsTimestamp && timestamp >= 0) {
-            flags |= RecordFormat.TIMESTAMP;
-            out.putLong(timestamp);
-        }
-        // The offset delta, which the log assigns anew.
-        ByteUtils.readVarint(in);
-        int keyLength = ByteUtils.readVarint(in);
-        if (keyLength >= 0) {
-            flags |= RecordFormat.KEY;
-            copy(in, keyLength, keyLength, out);
-        }
-        int valueLength = ByteUtils.readVarint(in);
-        int valueAt = in.position();
-        in.position(valueAt + checked(Math.max(0, valueLength), in));
-        flags |= convertHeaders(in, out, keepsTimestamp ? timestamp : NegativeTimestamps.NONE);
-        if (valueLength < 0) {
-            flags |= RecordFormat.NULL_VALUE;
-        } else {
-            out.put(out.position(), in, valueAt, valueLength)
-                    .position(out.position() + valueLength);
-        }
-        out.put(flagsAt, (byte) flags);
-    }
-
-    private static int convertHeaders(ByteBuffer in, ByteBuffer out, long timestamp) {
-        int count = checked(ByteUtils.readVarint(in), in);
-        int storedCount = count + (timestamp < 0 ? 1 : 0);
-        if (storedCount == 0) {
-            return 0;
-        }
-        if (storedCount > RecordFormat.HEADERS_MAX) {
-            throw new InvalidRecordException(
-                    "a record may have at most %d headers, found %d"
-                            .formatted(RecordFormat.HEADERS_MAX, storedCount));
-        }
-        ByteUtils.writeUnsignedVarint(storedCount, out);
-        if (timestamp < 0) {
-            NegativeTimestamps.writeHeader(timestamp, out);
-        }
-        for (int i = 0; i < count; i++) {
-            int nameLength = ByteUtils.readVarint(in);
-            copy(in, nameLength, nameLength, out);
-            int valueLength = Math.max(-1, ByteUtils.readVarint(in));
-            copy(in, Math.max(0, valueLength), valueLength + 1, out);
-        }
-        return RecordFormat.HEADERS;
-    }
-
-    private static void copy(ByteBuffer in, int length, int prefix, ByteBuffer out) {
-        checked(length, in);
-        ByteUtils.writeUnsignedVarint(prefix, out);
-        out.put(out.position(), in, in.position(), length).position(out.position() + length);
-        in.position(in.position() + length);
-    }
-
-    static int checked(int length, ByteBuffer in) {
-        if (length < 0 || length > in.remaining()) {
-            throw new InvalidRecordException(
-                    "expected a length of 0 to %d in a record, found %d"
-                            .formatted(in.remaining(), length));
-        }
-        return length;
-    }
-
-    private static void requireEnd(ByteBuffer in) {
-        if (in.hasRemaining()) {
-            throw new InvalidRecordException(
-                    "found %d unexpected bytes after a record".formatted(in.remaining()));
-        }
     }
 }

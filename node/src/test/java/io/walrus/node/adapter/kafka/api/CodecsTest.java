@@ -2,6 +2,7 @@ package io.walrus.node.adapter.kafka.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.internal.ZstdLibrary;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.Optional;
@@ -20,7 +21,7 @@ class CodecsTest {
     @Test
     void adviceNamesOnlyTheMissingLibraries() throws Exception {
         URL[] withOnlyLz4 =
-                Stream.of(Codecs.class, CompressionType.class, LZ4Factory.class)
+                Stream.of(Codecs.class, ZstdLibrary.class, CompressionType.class, LZ4Factory.class)
                         .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
                         .toArray(URL[]::new);
         try (var loader = new URLClassLoader(withOnlyLz4, ClassLoader.getPlatformClassLoader())) {

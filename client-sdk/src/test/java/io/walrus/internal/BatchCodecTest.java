@@ -1,0 +1,56 @@
+package io.walrus.internal;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import java.nio.ByteBuffer;
+import java.util.Random;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class BatchCodecTest {
+
+    @ParameterizedTest
+    @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    void bothLibrariesReadWhatEitherWrites(BatchCodec codec) throws Exception {
+        for (int length : new int[] {0, 1, 13, 65_535, 65_536, 65_537, 300_000}) {
+            var noise = new byte[length];
+            new Random(length).nextBytes(noise);
+            for (ByteBuffer plain : new ByteBuffer[] {text(length), ByteBuffer.wrap(noise)}) {
+                ByteBuffer compressed = codec.compress(plain);
+                var restored = new byte[length];
+                codec.framing(false).decompress(compressed.slice(), restored, length);
+
+                assertThat(ByteBuffer.wrap(restored)).isEqualTo(plain);
+                assertThat(codec.decompress(compressed.asReadOnlyBuffer(), length))
+                        .isEqualTo(plain);
+                assertThat(codec.decompress(codec.framing(false).compress(plain.slice()), length))
+                        .isEqualTo(plain);
+                assertThat(codec.isPortable(compressed, plain)).isTrue();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void refusesAnotherLengthAndASecondFrame(BatchCodec codec) {
+        ByteBuffer once = codec.compress(text(500));
+        ByteBuffer twice =
+                ByteBuffer.allocate(2 * once.limit()).put(once.slice()).put(once.slice()).flip();
+
+        assertThatIllegalArgumentException().isThrownBy(() -> codec.decompress(once, 499));
+        assertThatIllegalArgumentException().isThrownBy(() -> codec.decompress(once, 501));
+        assertThatIllegalArgumentException().isThrownBy(() -> codec.decompress(twice, 500));
+    }
+
+    /** The result does not start at the beginning of its array. */
+    static ByteBuffer text(int length) {
+        var random = new Random(length);
+        var text = new StringBuilder();
+        while (text.length() <= length) {
+            text.append("{\"order\":").append(random.nextInt(5_000)).append('}');
+        }
+        return ByteBuffer.wrap(text.toString().getBytes(US_ASCII)).slice(1, length);
+    }
+}
