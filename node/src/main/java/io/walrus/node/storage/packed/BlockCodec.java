@@ -1,5 +1,6 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.internal.ZstdLibrary;
 import io.walrus.wal.WalException;
 import java.util.Arrays;
 import java.util.zip.DataFormatException;

@@ -1,5 +1,7 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.internal.ZstdLibrary;
+
 /**
  * How a node compresses its sealed segments.
  *
