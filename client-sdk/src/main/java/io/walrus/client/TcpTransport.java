@@ -9,6 +9,7 @@ import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.GroupCommand;
@@ -468,11 +469,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         takeInbox();
         waiting.removeIf(
                 request -> {
-                    boolean isNumbered =
-                            request.command.unpinned() instanceof Command.AppendNumbered
-                                    || (request.command.unpinned()
-                                                    instanceof RecordCommand.Append records
-                                            && records.segment() != 0);
+                    boolean isNumbered = isNumbered(request.command.unpinned());
                     if (isNumbered) {
                         delivery.fail(
                                 request,
@@ -481,6 +478,12 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                     return isNumbered;
                 });
         delivery.flush();
+    }
+
+    private static boolean isNumbered(Command command) {
+        return command instanceof Command.AppendNumbered
+                || (command instanceof RecordCommand.Append records && records.segment() != 0)
+                || (command instanceof BatchCommand.Append batch && batch.segment() != 0);
     }
 
     private void setDeadline(PendingRequest request) {

@@ -41,6 +41,11 @@ public sealed interface Command extends Request {
         return 0;
     }
 
+    /** Returns the transactional id that the request uses, for which it needs a right. */
+    default Optional<String> transactionalId() {
+        return Optional.empty();
+    }
+
     /** Returns this request without the prefix of a {@link PinnedCommand}. */
     default Command unpinned() {
         return this;

@@ -63,6 +63,7 @@ public final class CommandWriter {
         boolean copiesEntries =
                 verb == Verb.APPENDP
                         || verb == Verb.APPENDR
+                        || verb == Verb.APPENDZ
                         || verb == Verb.TXAPPEND
                         || verb == Verb.APPENDTO
                         || verb == Verb.BATCHTO
@@ -132,10 +133,8 @@ public final class CommandWriter {
 
     private static long smallBytesMax(Command command) {
         long bytes = SMALL_BODY_BYTES_MAX;
-        if (command.unpinned() instanceof TransactionCommand.WithId withId) {
-            // URL encoding takes up to three characters for each byte.
-            bytes += 3L * UTF8_BYTES_PER_CHAR_MAX * withId.id().length();
-        }
+        // URL encoding takes up to three characters for each byte.
+        bytes += 3L * UTF8_BYTES_PER_CHAR_MAX * command.transactionalId().orElse("").length();
         if (command instanceof Command.OnTopic onTopic) {
             bytes += excessLength(onTopic.topic());
         }

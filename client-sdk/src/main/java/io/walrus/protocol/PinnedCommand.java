@@ -2,6 +2,7 @@ package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A request that identifies its topic and group by id: {@code FOR <topicId> <groupId> <request>}.
@@ -19,7 +20,7 @@ import java.util.List;
  * @param topicId the {@code topic_id} that STATE returned, or 0 to match any topic
  * @param groupId the {@code group_id} that GROUP returned, or 0 to match any group
  * @param request any request about a topic, except REGISTER, STATE and appends other than APPENDP,
- *     APPENDR and TXAPPEND
+ *     APPENDR, APPENDZ and TXAPPEND
  */
 public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
         implements Command.Prefixed {
@@ -37,6 +38,7 @@ public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
                 || (request.verb().group() == Verb.Group.APPEND
                         && !(request instanceof Command.AppendNumbered)
                         && !(request instanceof RecordCommand.Append)
+                        && !(request instanceof BatchCommand.Append)
                         && !(request instanceof TransactionCommand.AppendRecords))) {
             throw new IllegalArgumentException(request.verb() + " cannot be sent with this prefix");
         }
@@ -60,6 +62,11 @@ public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
     @Override
     public int waitMillis() {
         return request.waitMillis();
+    }
+
+    @Override
+    public Optional<String> transactionalId() {
+        return request.transactionalId();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.walrus.protocol;
 import io.vertx.core.buffer.Buffer;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** The requests of transactions. A transaction begins with its producer's first change. */
@@ -12,6 +13,11 @@ public interface TransactionCommand extends Command.OfTransactions {
     interface WithId extends TransactionCommand {
         /** Returns the transactional id. */
         String id();
+
+        @Override
+        default Optional<String> transactionalId() {
+            return Optional.of(id());
+        }
     }
 
     /** A request of the holder of a transactional id. */

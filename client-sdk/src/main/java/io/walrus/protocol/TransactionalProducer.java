@@ -78,7 +78,10 @@ public record TransactionalProducer(String id, long producerId, int epoch) {
     }
 
     static String readId(Arguments in) {
-        String word = in.text();
+        return decodeId(in.text());
+    }
+
+    static String decodeId(String word) {
         try {
             return URLDecoder.decode(word, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException malformed) {
@@ -88,7 +91,11 @@ public record TransactionalProducer(String id, long producerId, int epoch) {
     }
 
     static ArgumentWriter writeId(String id, ArgumentWriter out) {
-        return out.word(URLEncoder.encode(id, StandardCharsets.UTF_8));
+        return out.word(encodeId(id));
+    }
+
+    static String encodeId(String id) {
+        return URLEncoder.encode(id, StandardCharsets.UTF_8);
     }
 
     static TransactionalProducer read(Arguments in) {

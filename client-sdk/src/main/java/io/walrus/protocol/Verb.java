@@ -518,7 +518,9 @@ public enum Verb {
             "PREVIEW <topic> <changes>",
             in -> PreviewCommand.parse(in.name(), in.text()),
             (preview, out) -> out.word(preview.text())),
-    PAUSEX(BackupVerbs.PAUSEX);
+    PAUSEX(BackupVerbs.PAUSEX),
+    APPENDZ(BatchVerbs.APPENDZ),
+    READZ(BatchVerbs.READZ);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

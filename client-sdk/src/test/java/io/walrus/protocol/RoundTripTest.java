@@ -6,6 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Wire.Collected;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -422,6 +423,16 @@ class RoundTripTest {
                 new TransactionCommand.Check(topic),
                 new TransactionCommand.ReadPast(
                         new PlacedRead(topic, 1, 2, 3), flag ? Set.of() : Set.of(4L, 5L)),
+                new BatchCommand.Append(
+                        topic, segment, number, number / 2, Optional.empty(), records.get(0)),
+                new BatchCommand.Append(
+                        topic,
+                        0,
+                        number,
+                        segment,
+                        Optional.of(new BatchCommand.Transactional(producer, flag)),
+                        records.get(0)),
+                new BatchCommand.Read(topic, segment, number, 1, 2, 3, 4, number, 2),
                 new TransactionCommand.ListAll(),
                 new TransactionCommand.Show(flag, flag ? "17" : id),
                 new TransactionCommand.Abort(Math.max(1, number)),

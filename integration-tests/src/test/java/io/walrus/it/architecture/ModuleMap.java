@@ -48,7 +48,7 @@ final class ModuleMap {
             text                    :
             protocol                :
             report                  : protocol
-            client                  : protocol report text
+            client                  : internal protocol report text
             client.bus              : client protocol report
             client.micrometer       : client protocol report
             cli                     :
@@ -93,7 +93,7 @@ final class ModuleMap {
             node.operation.wait     : metadata node.routing.peer node.task protocol report
             node                    : metadata metadata.raft metadata.raft.classpath node.assembly.options node.task.logging wal
             node.junit              : client node
-            node.operation.read     : metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report
+            node.operation.read     : internal metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report
             node.segment.replica    : internal metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report wal
             node.segment.retention  : metadata metadata.lease node.operation.read node.routing.peer node.segment node.storage.* node.task protocol report
             node.segment.compaction : metadata metadata.lease node.operation.read node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report
@@ -122,7 +122,7 @@ final class ModuleMap {
             node.observe.page       : client metadata metadata.raft node.observe node.observe.event node.observe.health node.observe.metrics node.observe.report node.observe.status node.operation.coordinator node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.operation.transaction.participant node.plane node.segment node.storage.* node.task protocol report text wal
             node.command.doctor     : internal node.observe.* node.storage.* text wal
             node.adapter.console    : metadata node.observe.* node.operation.transaction.participant node.plane node.security.access node.segment node.storage.* node.task protocol report
-            node.adapter.tcp        : client metadata node.adapter.verb node.assembly.membership node.observe.* node.operation.append node.plane node.routing node.routing.peer node.security.access node.segment node.storage.* node.task protocol report
+            node.adapter.tcp        : client internal metadata node.adapter.verb node.assembly.membership node.observe.* node.operation.append node.plane node.routing node.routing.peer node.security.access node.segment node.storage.* node.task protocol report
             node.adapter.spi        : metadata metadata.lease metadata.raft node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task
             node.adapter.kafka.api  : internal metadata metadata.lease metadata.raft node.adapter.spi node.assembly.data node.operation.transaction node.plane node.storage.* node.task protocol report
             node.adapter.kafka.data : client internal metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.append node.operation.read node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.segment node.storage.* node.task protocol report

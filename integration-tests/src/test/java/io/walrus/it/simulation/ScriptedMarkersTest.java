@@ -76,7 +76,10 @@ final class ScriptedMarkersTest {
                     IntSupplier reads =
                             () ->
                                     script.cluster.serving().stream()
-                                            .mapToInt(node -> node.peerRequests(Verb.READX))
+                                            .mapToInt(
+                                                    node ->
+                                                            node.peerRequests(Verb.READX)
+                                                                    + node.peerRequests(Verb.READZ))
                                             .sum();
 
                     JsonObject first = count(script, follower, 0, Long.MAX_VALUE);

@@ -2,16 +2,19 @@ package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
+import io.walrus.internal.WholeBatch;
 import io.walrus.node.adapter.verb.ClientRequests;
 import io.walrus.node.operation.append.AppendResult;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.Stages;
+import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -127,18 +130,14 @@ final class AppendBatcher {
                 addNumbered(numbered, pinned.topicId(), i);
             } else if (request instanceof Command command
                     && command.unpinned() instanceof RecordCommand.Append records) {
-                addRecords(
-                        records,
-                        command instanceof PinnedCommand pinned ? pinned.topicId() : 0,
-                        originOf(command),
-                        i);
+                addRecords(records, topicIdOf(command), originOf(command), i);
             } else if (request instanceof Command command
                     && command.unpinned() instanceof TransactionCommand.AppendRecords records) {
-                sendInTransaction(
-                        records,
-                        command instanceof PinnedCommand pinned ? pinned.topicId() : 0,
-                        originOf(command),
-                        i);
+                sendInTransaction(records, topicIdOf(command), originOf(command), i);
+            } else if (isPeer
+                    && request instanceof Command command
+                    && command.unpinned() instanceof BatchCommand.Append append) {
+                addForwarded(command, append, i);
             } else {
                 settle.settle(
                         i,
@@ -147,6 +146,52 @@ final class AppendBatcher {
             }
         }
         sendAll();
+    }
+
+    private static long topicIdOf(Command append) {
+        return append instanceof PinnedCommand pinned ? pinned.topicId() : 0;
+    }
+
+    /** The node that received the batch from its client has validated it. */
+    private void addForwarded(Command command, BatchCommand.Append append, int index) {
+        WholeBatch batch;
+        try {
+            batch = WholeBatch.read(Payloads.viewOf(append.batch(), 0).slice(), 0);
+        } catch (IllegalArgumentException malformed) {
+            settle.settle(index, new Reply.Err(ErrorCode.BAD_REQUEST, malformed.getMessage()));
+            return;
+        }
+        sendBatch(command, batch.form(), BatchPayloads.of(batch), index);
+    }
+
+    /** Sends the validated entries of an APPENDZ. */
+    void sendBatch(Command command, WholeBatch.Form form, List<ByteBuffer> payloads, int index) {
+        sendAll();
+        var append = (BatchCommand.Append) command.unpinned();
+        BatchCommand.Transactional transaction = append.transaction().orElse(null);
+        ProducerSequence first = ProducerSequence.NONE;
+        if (transaction != null) {
+            first = firstIn(transaction.producer(), (int) append.sequence(), originOf(command));
+        } else if (append.producer() != 0) {
+            first = new ProducerSequence(append.producer(), append.sequence(), originOf(command));
+        }
+        var to =
+                new Destination(
+                        append.topic(),
+                        append.segment(),
+                        first.producer(),
+                        topicIdOf(command),
+                        form != WholeBatch.Form.ENTRIES);
+        AppendRequest request = request(to, first.sequence(), payloads, true).from(first.origin());
+        sendWhole(
+                to.topic(),
+                Verb.APPENDZ,
+                transaction == null
+                        ? request
+                        : request.in(
+                                new InTransaction.Sent(
+                                        transaction.producer(), transaction.joins())),
+                index);
     }
 
     /** Single entries whose numbers follow each other travel together. */
@@ -288,6 +333,13 @@ final class AppendBatcher {
     }
 
     /** All transactional producers number their records as Kafka's do. */
+    private ProducerSequence firstIn(
+            TransactionalProducer producer, int sequence, ProducerSequence.Origin origin) {
+        ProducerSequence first =
+                new ProducerEpoch(producer.producerId(), (short) producer.epoch()).at(sequence);
+        return isPeer ? first.from(origin) : first;
+    }
+
     private void sendInTransaction(
             TransactionCommand.AppendRecords append,
             long topicId,
@@ -295,16 +347,14 @@ final class AppendBatcher {
             int index) {
         sendAll();
         TransactionalProducer producer = append.producer();
-        ProducerSequence first =
-                new ProducerEpoch(producer.producerId(), (short) producer.epoch())
-                        .at(append.sequence());
+
         var request =
                 new AppendRequest(
                         stored(append.entries(), false),
                         true,
                         isPeer,
                         append.segment(),
-                        isPeer ? first.from(origin) : first,
+                        firstIn(producer, append.sequence(), origin),
                         topicId,
                         true);
         sendWhole(

@@ -26,6 +26,7 @@ import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink.Reach;
 import io.walrus.node.storage.read.SegmentReads;
 import io.walrus.node.task.Stages;
+import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GenerationCommand;
@@ -97,6 +98,11 @@ public final class ReadHandlers implements VerbTable.Feature {
                 (it, bytes) ->
                         new TransactionCommand.ReadPast(
                                 PeerCalls.limited(it.read(), bytes), it.skipped()));
+        verbs.reads(
+                BatchCommand.Read.class,
+                this::readBatches,
+                BatchCommand.Read::maxBytes,
+                BatchCommand.Read::limitedTo);
         verbs.routed(Command.Find.class, this::find);
         verbs.routed(Command.PlaceIn.class, this::placeIn);
         verbs.routed(
@@ -137,13 +143,44 @@ public final class ReadHandlers implements VerbTable.Feature {
     private void readPlaced(
             TopicMetadata topic, PlacedRead read, Set<Long> skipped, Call<Reply> call) {
         var place = new CursorPosition(read.segment(), read.offset());
-        var all = RoutedReads.placed(read.maxBytes());
+        readPlaced(topic, place, RoutedReads.placed(read.maxBytes()).skipping(skipped), call);
+    }
+
+    private void readBatches(TopicMetadata topic, BatchCommand.Read read, Call<Reply> call) {
+        Reach reach = read.generation() == 0 ? Reach.PART : Reach.BY_CODE.get(read.reach());
+        var sink =
+                EntryCollector.withBatches(
+                        read.maxEntries(), read.maxBytes(), reach, read.codecs(), read.relayed());
+        if (!call.isForwarded() && (read.relayed() != 0 || read.generation() != 0)) {
+            call.refuse(
+                    ErrorCode.FORBIDDEN,
+                    "only nodes of the cluster may set relayed or generation in READZ; send 0 for both");
+        } else if (read.generation() == 0) {
+            readPlaced(topic, new CursorPosition(read.segment(), read.offset()), sink, call);
+        } else {
+            var segment =
+                    new StoredSegment(StoredTopic.of(topic), read.segment(), read.generation());
+            call.completeWith(
+                    segments.read(segment, read.offset(), true, sink.placedIn(topic))
+                            .thenApply(ReadResult::next)
+                            .thenApply(
+                                    next ->
+                                            PlacedRead.reply(
+                                                    next.segment(),
+                                                    next.offset(),
+                                                    0,
+                                                    sink.entries())));
+        }
+    }
+
+    private void readPlaced(
+            TopicMetadata topic, CursorPosition place, EntryCollector all, Call<Reply> call) {
         reads.read(
                 topic,
                 place,
                 call.isForwarded() && call.groupId() == PlacedRead.UNCOMMITTED
                         ? all.uncommitted()
-                        : all.skipping(skipped),
+                        : all,
                 call,
                 (next, batch) ->
                         PlacedRead.reply(

@@ -8,15 +8,19 @@ import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.routing.peer.ForwardedAppend;
 import io.walrus.node.routing.peer.Lane;
 import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
+import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
@@ -33,7 +37,17 @@ final class AppendLinks {
             AppendRequest request,
             Consumer<ForwardedAppend> whenDone) {
         ProducerSequence first = request.first();
-        if (request.transaction() instanceof InTransaction.Sent sent) {
+        if (request.payloads() instanceof BatchPayloads whole) {
+            peers.forwardBatch(
+                    node,
+                    request.transaction() == null ? Lane.PARTITION : Lane.ENLISTING,
+                    new PinnedCommand(
+                            segment.topic().id(),
+                            first.origin().ordinal(),
+                            appendOf(segment, request, whole.encoded())),
+                    request.count(),
+                    whenDone);
+        } else if (request.transaction() instanceof InTransaction.Sent sent) {
             String topic = segment.topic().name();
             peers.forward(
                     node,
@@ -77,6 +91,25 @@ final class AppendLinks {
                     request.isAtomic(),
                     whenDone);
         }
+    }
+
+    private static BatchCommand.Append appendOf(
+            StoredSegment segment, AppendRequest request, ByteBuffer batch) {
+        ProducerSequence first = request.first();
+        long producer = first.isNone() ? 0 : first.producer();
+        Optional<BatchCommand.Transactional> transaction = Optional.empty();
+        if (request.transaction() instanceof InTransaction.Sent sent) {
+            producer = sent.producer().producerId();
+            transaction =
+                    Optional.of(new BatchCommand.Transactional(sent.producer(), sent.joins()));
+        }
+        return new BatchCommand.Append(
+                segment.topic().name(),
+                segment.number(),
+                producer,
+                first.isNone() ? 0 : first.sequence(),
+                transaction,
+                Buffer.buffer(batch.remaining()).setBytes(0, batch.slice()));
     }
 
     /** Asks a replica for the producers in a sealed segment. */

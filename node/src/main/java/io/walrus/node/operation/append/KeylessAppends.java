@@ -3,6 +3,7 @@ package io.walrus.node.operation.append;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.ViewChange;
+import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
@@ -49,6 +50,11 @@ final class KeylessAppends {
     private static boolean lacksKey(AppendRequest request) {
         if (!request.isRecords()) {
             return request.transaction() == null;
+        }
+        if (request.payloads() instanceof BatchPayloads) {
+            // The adapters keep a batch for a compacted topic whole only if all its records have
+            // keys.
+            return false;
         }
         for (ByteBuffer record : request.payloads()) {
             if (record.hasRemaining() && (record.get(record.position()) & RecordFormat.KEY) == 0) {

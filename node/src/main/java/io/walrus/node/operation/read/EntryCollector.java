@@ -1,10 +1,13 @@
 package io.walrus.node.operation.read;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.PlacedBatch;
+import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
@@ -25,11 +28,28 @@ public final class EntryCollector implements RecordSink {
 
     private final EntryForm form;
     private final int entriesMax;
+
+    /** Limits {@link #count}, whereas a batch is only one of {@link #entriesMax}. */
+    private final int countMax;
+
     private final int bytesMax;
     private final Reach reach;
     private final List<Buffer> entries = new ArrayList<>();
     private long[] offsets;
     private long bytes;
+    private boolean hasBatches;
+
+    /** The number of entries so far, including those in batches. */
+    private int count;
+
+    /** The offset after the last entry. */
+    private long end;
+
+    /** The codecs of the batches that it takes, and of those that count as compressed. */
+    private int codecs;
+
+    private int relayed;
+
     private Isolation isolation = Isolation.COMMITTED;
     private Set<Long> skipped = Set.of();
     private long baseOffset = StoredRecord.NO_OFFSET;
@@ -45,6 +65,7 @@ public final class EntryCollector implements RecordSink {
     private EntryCollector(EntryForm form, int entriesMax, int bytesMax, Reach reach) {
         this.form = form;
         this.entriesMax = Math.min(entriesMax, Command.BATCH_ENTRIES_MAX);
+        this.countMax = entriesMax;
         this.bytesMax = bytesMax;
         this.reach = reach;
         this.offsets = new long[Math.min(entriesMax, INITIAL_CAPACITY)];
@@ -71,6 +92,17 @@ public final class EntryCollector implements RecordSink {
     /** Returns a collector for the reply to READGEN, whose records have their topic offsets. */
     public static EntryCollector forPeer(int entriesMax, int bytesMax, Reach reach) {
         return new EntryCollector(EntryForm.RECORD, entriesMax, bytesMax, reach);
+    }
+
+    /**
+     * Returns a collector for the reply to READZ, in which a batch is one of the {@link #entries}.
+     */
+    public static EntryCollector withBatches(
+            int entriesMax, int bytesMax, Reach reach, int codecs, int relayed) {
+        var collector = new EntryCollector(EntryForm.PLACED, entriesMax, bytesMax, reach);
+        collector.codecs = codecs;
+        collector.relayed = relayed;
+        return collector;
     }
 
     /** Makes the entries of a compacted segment get the places that they have in this view. */
@@ -115,38 +147,95 @@ public final class EntryCollector implements RecordSink {
     @Override
     public boolean offer(long storedOffset, long appendedMillis, ByteBuffer stored) {
         int body = EntryHeader.bodyStart(storedOffset, stored);
-        int count = entries.size();
-        if (count == 0 && topic != null && compacted != null) {
-            part = topic.partFrom(compacted.placeOf(storedOffset).segment()).orElseThrow();
-            baseOffset += part.start();
-        }
-        long offset = part == null ? storedOffset : storedOffset - part.start();
-        if (part != null && offset >= part.count().orElseThrow()) {
+        long offset = offsetInPart(storedOffset);
+        int length = stored.limit() - body;
+        if (!reaches(offset, 1) || (count > 0 && !hasRoomFor(1, length))) {
             return false;
         }
-        boolean stopsAtHole = reach == Reach.CONSECUTIVE;
-        bytes += stored.limit() - body;
-        if (count > 0 && (bytes > bytesMax || (stopsAtHole && offset > offsets[count - 1] + 1))) {
-            return false;
-        }
-        Buffer entry = copy(offset, appendedMillis, stored, body);
-        if (count == offsets.length) {
-            offsets = Arrays.copyOf(offsets, Math.min(entriesMax, 4 * count));
-        }
-        offsets[count] = offset;
-        entries.add(entry);
+        add(copy(offset, appendedMillis, stored, body), offset, 1, length);
+        end = offset + 1;
         return true;
     }
 
     @Override
+    public Choice offerBatch(long storedOffset, long appendedMillis, WholeBatch batch) {
+        if (!PlacedBatch.isReadable(codecs, batch)) {
+            return Choice.EXPAND;
+        }
+        long offset = offsetInPart(storedOffset);
+        boolean hasHoles = batch.offsetCount() > batch.count();
+        if (!reaches(offset, batch.offsetCount()) || (hasHoles && reach == Reach.CONSECUTIVE)) {
+            return Choice.EXPAND;
+        }
+        boolean isRelayed = PlacedBatch.isRelayed(relayed, batch);
+        int length = isRelayed ? batch.kafkaBatch().remaining() : PlacedBatch.expandedBytes(batch);
+        // Only the relaying node knows whether to divide a first batch that exceeds its limit.
+        if (!hasRoomFor(batch.count(), isRelayed && count == 0 ? 0 : length)) {
+            return count == 0 ? Choice.EXPAND : Choice.STOP;
+        }
+        add(
+                new PlacedBatch(offset, appendedMillis, topicOffsetOf(offset), batch).encode(),
+                offset,
+                batch.count(),
+                length);
+        end = offset + batch.offsetCount();
+        hasBatches = true;
+        return Choice.TAKE;
+    }
+
+    /** The first offset determines the part. */
+    private long offsetInPart(long storedOffset) {
+        if (count == 0 && topic != null && compacted != null) {
+            part = topic.partFrom(compacted.placeOf(storedOffset).segment()).orElseThrow();
+        }
+        return part == null ? storedOffset : storedOffset - part.start();
+    }
+
+    private long topicOffsetOf(long offset) {
+        return baseOffset < 0
+                ? StoredRecord.NO_OFFSET
+                : baseOffset + (part == null ? 0 : part.start()) + offset;
+    }
+
+    private boolean reaches(long offset, int offsetCount) {
+        return (part == null || offset + offsetCount <= part.count().orElseThrow())
+                && (reach != Reach.CONSECUTIVE || count == 0 || offset <= end);
+    }
+
+    private boolean hasRoomFor(int moreEntries, int moreBytes) {
+        return bytes + moreBytes <= bytesMax
+                && entries.size() < entriesMax
+                && count + moreEntries <= countMax;
+    }
+
+    private void add(Buffer entry, long offset, int moreEntries, int moreBytes) {
+        int index = entries.size();
+        if (index == offsets.length) {
+            offsets = Arrays.copyOf(offsets, Math.min(entriesMax, 4 * index));
+        }
+        offsets[index] = offset;
+        entries.add(entry);
+        count += moreEntries;
+        bytes += moreBytes;
+    }
+
+    @Override
     public int entriesMax() {
-        return entriesMax;
+        // The log would divide the batch that exceeds the limit, but a long read stops before it.
+        return codecs != 0 && entriesMax == Command.BATCH_ENTRIES_MAX
+                ? Integer.MAX_VALUE
+                : entriesMax;
     }
 
     @Override
     public int bytesWanted() {
         // A request has no limit of entries, but its reply has the first one whatever its size.
         return entriesMax == 1 ? 1 : bytesMax;
+    }
+
+    @Override
+    public boolean wantsReadAhead() {
+        return !hasBatches;
     }
 
     @Override
@@ -171,7 +260,7 @@ public final class EntryCollector implements RecordSink {
             next = new CursorPosition(part.number(), part.count().orElseThrow());
         }
         if (reach == Reach.CONSECUTIVE && !entries.isEmpty()) {
-            next = new CursorPosition(next.segment(), offsets[entries.size() - 1] + 1);
+            next = new CursorPosition(next.segment(), end);
         }
         return new ReadBatch(
                 from,
@@ -195,8 +284,7 @@ public final class EntryCollector implements RecordSink {
                                     .appendLong(offset);
                 };
         if (isWhole) {
-            entry.appendLong(appendedMillis)
-                    .appendLong(baseOffset < 0 ? StoredRecord.NO_OFFSET : baseOffset + offset);
+            entry.appendLong(appendedMillis).appendLong(topicOffsetOf(offset));
             if (!EntryHeader.isRecord(stored)) {
                 // A plain entry is a record without flags.
                 entry.appendByte((byte) 0);

@@ -1,16 +1,22 @@
 package io.walrus.node.operation.read;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.PlacedBatch;
+import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.segment.RefusedException;
-import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink;
+import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GenerationCommand;
@@ -18,8 +24,6 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.StoredRecord;
-import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import java.util.List;
@@ -30,8 +34,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Reads a segment at one other node, with READGEN if it is compacted, and otherwise with READX or
- * the best verb that the node's release knows. Any thread may call; nothing blocks.
+ * Reads a segment at one other node, with READZ if the cluster stores batches and the sink has room
+ * for one. Otherwise, it uses READGEN for a compacted segment, and READX or the best verb that the
+ * node's release knows for any other. Any thread may call; nothing blocks.
  */
 final class PeerReads {
 
@@ -43,12 +48,19 @@ final class PeerReads {
             long offset,
             RecordSink sink) {}
 
+    /** A reply that decompresses to more than this leaves the event loop. */
+    private static final int EXPANDED_AT_ONCE_BYTES_MAX = 32 << 10;
+
     private final PeerLinks peers;
+    private final MetadataService metadata;
+    private final SegmentStore store;
 
     /** The nodes without READX, by id. An upgrade is a restart, which changes their metadata. */
     private final Map<Integer, NodeMetadata> older = new ConcurrentHashMap<>();
 
-    PeerReads(PeerLinks peers) {
+    PeerReads(PeerLinks peers, MetadataService metadata, SegmentStore store) {
+        this.metadata = metadata;
+        this.store = store;
         this.peers = peers;
     }
 
@@ -59,8 +71,72 @@ final class PeerReads {
             long offset,
             RecordSink sink) {
         var read = new Read(node, segment, known, offset, sink);
-        EntryForm form = node.equals(older.get(node.id())) ? olderForm(sink) : EntryForm.PLACED;
-        return segment.generation() > 0 ? askGeneration(read) : ask(read, form);
+        boolean wantsBatches =
+                metadata.view().featureLevel() >= FeatureLevel.SAFEGUARDS
+                        && sink.bytesWanted() >= PlacedBatch.READ_BYTES_MIN
+                        && sink.entriesMax() > 1
+                        && sink.skippedTransactions().isEmpty();
+        return wantsBatches ? askBatches(read) : askEntries(read);
+    }
+
+    private CompletionStage<ReadResult> askBatches(Read read) {
+        StoredSegment segment = read.segment();
+        RecordSink sink = read.sink();
+        int relayed = PlacedBatch.codecs(sink::relays);
+        int entriesMax =
+                relayed == 0 ? PlacedBatch.EXPANDED_ENTRIES_MAX : RecordCommand.BATCH_RECORDS_MAX;
+        var request =
+                new BatchCommand.Read(
+                        segment.topic().name(),
+                        segment.number(),
+                        read.offset(),
+                        sink.bytesWanted(),
+                        Math.min(sink.entriesMax(), entriesMax),
+                        PlacedBatch.codecs(codec -> true),
+                        relayed,
+                        segment.generation(),
+                        RecordSink.Reach.BY_CODE.indexOf(sink.reach()));
+        boolean wantsAll = sink.isolation() != RecordSink.Isolation.COMMITTED;
+        return peers.askBriefly(
+                        read.node(),
+                        new PinnedCommand(
+                                segment.topic().id(),
+                                wantsAll ? PlacedRead.UNCOMMITTED : 0,
+                                request))
+                .thenCompose(reply -> takeBatches(read, request, unlessRefused(segment, reply)));
+    }
+
+    private CompletionStage<ReadResult> takeBatches(
+            Read read, BatchCommand.Read request, Reply reply) {
+        CompletionStage<ReadResult> taken =
+                bytesToExpand(request, reply) > EXPANDED_AT_ONCE_BYTES_MAX
+                        ? store.onWorker(() -> take(read, EntryForm.PLACED, reply))
+                        : CompletableFuture.completedStage(reply)
+                                .thenApply(it -> take(read, EntryForm.PLACED, it));
+        return taken.exceptionallyCompose(
+                failure ->
+                        failure.getCause() instanceof PeerEntries.TooLargeToExpand
+                                ? askEntries(read)
+                                : CompletableFuture.failedStage(failure));
+    }
+
+    private static long bytesToExpand(BatchCommand.Read request, Reply reply) {
+        long bytes = 0;
+        for (Buffer entry :
+                reply instanceof Reply.Batch found ? found.entries() : List.<Buffer>of()) {
+            if (PlacedBatch.isOne(entry)) {
+                WholeBatch batch = PlacedBatch.read(Payloads.viewOf(entry, 0)).batch();
+                bytes += PlacedBatch.isRelayed(request.relayed(), batch) ? 0 : batch.plainBytes();
+            }
+        }
+        return bytes;
+    }
+
+    private CompletionStage<ReadResult> askEntries(Read read) {
+        NodeMetadata node = read.node();
+        EntryForm form =
+                node.equals(older.get(node.id())) ? olderForm(read.sink()) : EntryForm.PLACED;
+        return read.segment().generation() > 0 ? askGeneration(read) : ask(read, form);
     }
 
     private CompletionStage<ReadResult> askGeneration(Read read) {
@@ -153,7 +229,7 @@ final class PeerReads {
             return result(read, batch.nextOffset(), Stop.END_OF_TOPIC, 0);
         }
         if (batch.nextSegment() == number && batch.nextOffset() > read.offset()) {
-            return offer(read, form, batch, end);
+            return new PeerEntries(read.known(), form, read.sink()).offerAll(batch);
         }
         if (read.offset() >= end) {
             return result(read, read.offset(), Stop.END_OF_SEGMENT, 0);
@@ -163,49 +239,6 @@ final class PeerReads {
             throw ReadErrors.notNow(read.segment().id());
         }
         return result(read, read.offset(), Stop.END_OF_TOPIC, 0);
-    }
-
-    private static ReadResult offer(Read read, EntryForm form, Reply.Batch batch, long end) {
-        RecordSink sink = read.sink();
-        // The other verbs return the consecutive entries before the next place.
-        long next = batch.nextOffset() - batch.entries().size();
-        int count = 0;
-        for (Buffer entry :
-                form == EntryForm.PLACED ? PlacedRead.recordsIn(batch) : batch.entries()) {
-            long offset = offsetOf(read, form, entry, next);
-            if (!offer(sink, offset, form, entry)) {
-                return result(read, offset, Stop.LIMIT, count);
-            }
-            next = offset + 1;
-            if (++count == sink.entriesMax()) {
-                return result(read, next, next < end ? Stop.LIMIT : Stop.END_OF_SEGMENT, count);
-            }
-        }
-        next = batch.nextOffset();
-        return result(read, next, next < end ? Stop.LIMIT : Stop.END_OF_SEGMENT, count);
-    }
-
-    private static long offsetOf(Read read, EntryForm form, Buffer entry, long following) {
-        if (read.segment().generation() > 0) {
-            // The topic offset follows the time of the append.
-            return entry.getLong(Long.BYTES) - read.known().baseOffset().orElseThrow();
-        }
-        return form == EntryForm.PLACED ? PlacedRead.offsetOf(entry) : following;
-    }
-
-    private static boolean offer(RecordSink sink, long offset, EntryForm form, Buffer entry) {
-        int timeAt = form == EntryForm.PLACED ? Long.BYTES : 0;
-        long millis = form == EntryForm.PAYLOAD ? TopicRecord.NO_TIME : entry.getLong(timeAt);
-        if (form == EntryForm.PAYLOAD || form == EntryForm.TIMED) {
-            int start = form == EntryForm.TIMED ? Long.BYTES : 0;
-            return sink.offer(offset, millis, EntryHeader.inFrontOf(entry, start, false));
-        }
-        int flagsAt = timeAt + StoredRecord.PREFIX_BYTES;
-        boolean isRecord = entry.getByte(flagsAt) != 0;
-        return sink.offer(
-                offset,
-                millis,
-                EntryHeader.inFrontOf(entry, isRecord ? flagsAt : flagsAt + 1, isRecord));
     }
 
     private static ReadResult result(Read read, long next, Stop stop, int count) {

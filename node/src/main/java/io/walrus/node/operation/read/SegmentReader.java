@@ -59,7 +59,7 @@ public final class SegmentReader {
         this.metadata = metadata;
         this.store = store;
         this.peers = peers;
-        this.peerReads = new PeerReads(peers);
+        this.peerReads = new PeerReads(peers, metadata, store);
     }
 
     /**

@@ -343,15 +343,32 @@ public final class PeerLinks {
                 .onSuccess(whenDone::accept);
     }
 
+    /** Like {@link #forward}, for an encoded batch with this many entries. */
+    public void forwardBatch(
+            NodeMetadata node,
+            Lane lane,
+            Command.OnTopic append,
+            int count,
+            Consumer<ForwardedAppend> whenDone) {
+        forwardedEntries.add(count);
+        pool.inOrder(node, append.topic(), lane, client -> sendAtomic(client, append, count))
+                .onSuccess(whenDone::accept);
+    }
+
+    private static Future<ForwardedAppend> sendAtomic(
+            PeerTransport.Connection client, Command.OnTopic append, int count) {
+        return send(client, append)
+                .otherwise(PeerLinks::failed)
+                .map(reply -> ofBatch(count, reply));
+    }
+
     private static Future<ForwardedAppend> send(
             PeerTransport.Connection client,
             List<Buffer> entries,
             boolean isAtomic,
             Wording wording) {
         if (isAtomic) {
-            return send(client, wording.of(0, entries))
-                    .otherwise(PeerLinks::failed)
-                    .map(reply -> ofBatch(entries.size(), reply));
+            return sendAtomic(client, wording.of(0, entries), entries.size());
         }
         var replies = new ReplyCollector(entries.size());
         for (int i = 0; i < entries.size(); i++) {

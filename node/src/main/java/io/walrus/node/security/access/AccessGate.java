@@ -4,7 +4,6 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.Optional;
@@ -71,14 +70,13 @@ public final class AccessGate {
             return Optional.empty();
         }
         Optional<Grants> grants = now.ofHash(hash);
-        if (grants.isPresent()
-                && command instanceof TransactionCommand.WithId withId
-                && !grants.get().mayUseTransactionalId(withId.id())) {
+        Optional<String> id = command.transactionalId();
+        if (grants.isPresent() && id.isPresent() && !grants.get().mayUseTransactionalId(id.get())) {
             return Optional.of(
                     new Reply.Err(
                             ErrorCode.FORBIDDEN,
                             "the token '%s' is not allowed to use the transactional id '%s'; add the id to its 'transactions' in the node's tokens file"
-                                    .formatted(grants.get().name(), withId.id())));
+                                    .formatted(grants.get().name(), id.get())));
         }
         return grants.isEmpty()
                 ? Optional.of(wantsToken())

@@ -1,5 +1,6 @@
 package io.walrus.node.storage.read;
 
+import io.walrus.internal.BatchCodec;
 import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.storage.engine.BatchVisitor.Choice;
@@ -68,6 +69,14 @@ public interface RecordSink {
      */
     default Choice offerBatch(long offset, long appendedMillis, WholeBatch batch) {
         return Choice.EXPAND;
+    }
+
+    /**
+     * Whether the sink takes Kafka batches in this codec, which then count with their compressed
+     * size against {@link #bytesWanted}.
+     */
+    default boolean relays(BatchCodec codec) {
+        return false;
     }
 
     /** The read ends once the sink has taken this many entries. */
