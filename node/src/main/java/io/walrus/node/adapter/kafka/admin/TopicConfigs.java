@@ -135,7 +135,7 @@ final class TopicConfigs {
                 STRING,
                 "producer",
                 ValidString.in("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"),
-                "With 'uncompressed', sealed segments are left as they are. Otherwise, they are compressed with zstd. Consumers receive records uncompressed.");
+                "With 'uncompressed', sealed segments are left as they are, and consumers receive records uncompressed. Otherwise, sealed segments are compressed with zstd. Naming a codec declares that all consumers can read it.");
         shortfalls.put(
                 TopicSettings.COMPRESSION_TYPE,
                 new Shortfall(Set.of("gzip", "snappy", "lz4")::contains, OWN_CODEC));

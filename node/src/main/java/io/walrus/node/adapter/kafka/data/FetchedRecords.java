@@ -279,12 +279,17 @@ final class FetchedRecords implements RecordSink {
     }
 
     @Override
+    public boolean relays(BatchCodec codec) {
+        return codecs.contains(codec);
+    }
+
+    @Override
     public Choice offerBatch(long offset, long appendedMillis, WholeBatch batch) {
         long topicOffset = segmentOffset + offset;
         if (topicOffset >= endOffset) {
             return Choice.STOP;
         }
-        if (!codecs.contains(batch.codec())
+        if (!relays(batch.codec())
                 || !batch.hasKafkaBatch()
                 || topicOffset + batch.offsetCount() > endOffset) {
             return Choice.EXPAND;
