@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.zip.DataFormatException;
 
 /** The compression of a {@link WholeBatch}, with Kafka's numbers and framing. Thread-safe. */
@@ -70,7 +71,7 @@ public enum BatchCodec {
         ByteBuffer plain =
                 this == NONE
                         ? compressed.slice()
-                        : decompress(compressed, new byte[plainBytes], plainBytes);
+                        : decompressInto(compressed, new byte[plainBytes]);
         if (plain.remaining() != plainBytes) {
             throw WholeBatch.malformed(
                     "expected %d bytes, found %d".formatted(plainBytes, plain.remaining()));
@@ -79,37 +80,36 @@ public enum BatchCodec {
     }
 
     /**
-     * Decompresses to the start of an array. {@link #NONE} returns a view of its input instead.
+     * Decompresses to the start of an array, if all of Kafka's consumers would get the same result.
+     * {@link #NONE} returns a view of its input instead.
      *
-     * @throws IllegalArgumentException if the data is malformed, needs more room, or uses a feature
-     *     that not every library has, such as several frames
+     * @return nothing if the data is malformed, needs more room, or uses a feature that not every
+     *     library has, such as several frames
      */
-    public ByteBuffer decompress(ByteBuffer compressed, byte[] to, int room) {
+    public Optional<ByteBuffer> tryDecompress(ByteBuffer compressed, byte[] to) {
         if (this == NONE) {
-            return compressed.slice();
+            return Optional.of(compressed.slice());
         }
-        require(canDecompress());
-        Objects.checkFromIndexSize(0, room, to.length);
         try {
-            return ByteBuffer.wrap(to, 0, framing(true).decompress(onHeap(compressed), to, room));
-        } catch (IOException | DataFormatException | RuntimeException invalid) {
-            // Each library has unchecked exceptions of its own.
-            throw WholeBatch.malformed(
-                    "it is not valid %s data of at most %d bytes: %s"
-                            .formatted(
-                                    label(),
-                                    room,
-                                    Objects.requireNonNullElse(
-                                            invalid.getMessage(), "it ends too early")));
+            ByteBuffer plain = decompressInto(compressed, to);
+            return framing(true).isPortable(onHeap(compressed), plain.slice())
+                    ? Optional.of(plain)
+                    : Optional.empty();
+        } catch (IOException | IllegalArgumentException invalid) {
+            return Optional.empty();
         }
     }
 
-    /** Whether Kafka's consumers also accept this data, which has been decompressed here. */
-    boolean isPortable(ByteBuffer compressed, ByteBuffer plain) {
+    private ByteBuffer decompressInto(ByteBuffer compressed, byte[] to) {
+        require(canDecompress());
         try {
-            return this == NONE || framing(true).isPortable(onHeap(compressed), onHeap(plain));
-        } catch (IOException invalid) {
-            return false;
+            return ByteBuffer.wrap(
+                    to, 0, framing(true).decompress(onHeap(compressed), to, to.length));
+        } catch (IOException | DataFormatException | RuntimeException invalid) {
+            // Each library has unchecked exceptions of its own.
+            String why = Objects.requireNonNullElse(invalid.getMessage(), "it ends too early");
+            throw WholeBatch.malformed(
+                    "it is not valid %s data of %d bytes: %s".formatted(label(), to.length, why));
         }
     }
 

@@ -30,7 +30,7 @@ public record KafkaBatch(
      * Checks the records of a batch in one pass. The caller checks its checksum and its flags.
      *
      * @param batch the batch, from index 0 to its limit
-     * @param plain what {@link BatchCodec} has made of the bytes after the header
+     * @param plain what {@link BatchCodec#tryDecompress} has made of the bytes after the header
      * @return nothing if the batch is unusual, and must be converted
      * @throws IllegalArgumentException if a record is malformed
      */
@@ -57,7 +57,7 @@ public record KafkaBatch(
         }
         records.finish();
         BatchCodec codec = codecOf(batch);
-        if (baseTimestamp < 0 || !codec.isPortable(bodyOf(batch), plain)) {
+        if (baseTimestamp < 0) {
             return Optional.empty();
         }
         var sent =
@@ -80,10 +80,11 @@ public record KafkaBatch(
     public static WholeBatch toWhole(ByteBuffer sent, int plainBytesMax) {
         ByteBuffer batch = sent.slice();
         ByteBuffer body = bodyOf(batch);
-        ByteBuffer plain = codecOf(batch).decompress(body, new byte[plainBytesMax], plainBytesMax);
-        return inspect(batch, plain)
+        return codecOf(batch)
+                .tryDecompress(body, new byte[plainBytesMax])
+                .flatMap(plain -> inspect(batch, plain))
                 .map(usual -> WholeBatch.read(usual.encode(0), 0))
-                .orElseThrow(() -> WholeBatch.malformed("its records have an unusual encoding"));
+                .orElseThrow(() -> WholeBatch.malformed("its encoding is invalid or unusual"));
     }
 
     /**

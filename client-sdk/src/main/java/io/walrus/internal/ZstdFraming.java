@@ -4,8 +4,11 @@ import static io.walrus.internal.Framing.expect;
 import static io.walrus.internal.Framing.startOf;
 import static io.walrus.internal.Framing.take;
 
+import com.github.luben.zstd.RecyclingBufferPool;
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import io.airlift.compress.zstd.ZstdCompressor;
 import io.airlift.compress.zstd.ZstdDecompressor;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -65,6 +68,14 @@ record ZstdFraming(boolean prefersNative) implements Framing {
                         .decompress(in.array(), startOf(in), in.limit(), to, 0, room);
     }
 
+    /** Consumers keep only the window, whereas {@link #decompress} lets matches reach further. */
+    @Override
+    public boolean isPortable(ByteBuffer in, ByteBuffer plain) throws IOException {
+        return (in.get(Integer.BYTES) & SINGLE_SEGMENT) != 0
+                || Math.max(in.limit(), plain.limit()) <= windowBytes(in.get(Integer.BYTES + 1))
+                || (usesNative() && Streaming.yields(in, plain));
+    }
+
     private boolean usesNative() {
         return prefersNative && ZstdLibrary.isUsable();
     }
@@ -92,5 +103,23 @@ record ZstdFraming(boolean prefersNative) implements Framing {
 
     private static long windowBytes(byte descriptor) {
         return (8L + (descriptor & 7)) << (7 + ((descriptor & 0xff) >> 3));
+    }
+
+    /** A class of its own, so that the outer one loads without zstd-jni. */
+    private static final class Streaming {
+        private static final int CHUNK_BYTES = 16 << 10;
+
+        static boolean yields(ByteBuffer in, ByteBuffer plain) throws IOException {
+            var bytes = new ByteArrayInputStream(in.array(), startOf(in), in.limit());
+            try (var stream = new ZstdInputStreamNoFinalizer(bytes, RecyclingBufferPool.INSTANCE)) {
+                var chunk = new byte[CHUNK_BYTES];
+                for (int read = stream.read(chunk); read >= 0; read = stream.read(chunk)) {
+                    if (!take(plain, read).equals(ByteBuffer.wrap(chunk, 0, read))) {
+                        return false;
+                    }
+                }
+                return !plain.hasRemaining();
+            }
+        }
     }
 }

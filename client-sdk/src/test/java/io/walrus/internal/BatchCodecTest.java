@@ -27,7 +27,7 @@ class BatchCodecTest {
                         .isEqualTo(plain);
                 assertThat(codec.decompress(codec.framing(false).compress(plain.slice()), length))
                         .isEqualTo(plain);
-                assertThat(codec.isPortable(compressed, plain)).isTrue();
+                assertThat(codec.tryDecompress(compressed, new byte[length + 1])).contains(plain);
             }
         }
     }

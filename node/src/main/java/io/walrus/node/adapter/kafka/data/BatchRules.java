@@ -1,6 +1,8 @@
 package io.walrus.node.adapter.kafka.data;
 
+import io.walrus.internal.KafkaBatch;
 import io.walrus.internal.KafkaRecordReader;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
@@ -24,13 +26,15 @@ import org.apache.kafka.common.utils.ByteUtils;
  * @param bytesMax the limit of the records after decompression
  * @param memoryBytesMax the limit of {@link ProducedBatch.Measured#convertedBytes}
  * @param nowMillis the time with which timestamps are compared
+ * @param storesBatches whether all nodes can read a batch that is stored whole
  */
 record BatchRules(
         Map<String, String> settings,
         int sentBytesDefault,
         int bytesMax,
         long memoryBytesMax,
-        long nowMillis) {
+        long nowMillis,
+        boolean storesBatches) {
 
     /** A reply names at most this many of a batch's invalid records. */
     private static final int NAMED_RECORDS_MAX = 1_000;
@@ -58,11 +62,28 @@ record BatchRules(
                 services.options().messageBytesDefault(),
                 memory.recordBytesMax(),
                 memory.budget(NodeMemory.Use.REQUESTS).limitBytes(),
-                services.scheduler().currentTimeMillis());
+                services.scheduler().currentTimeMillis(),
+                services.metadata().view().featureLevel() >= FeatureLevel.SAFEGUARDS);
     }
 
     boolean keepsTimestamps() {
         return !TopicSettings.usesAppendTime(settings);
+    }
+
+    /** Whether the cluster and the topic let a batch be stored as it was sent. */
+    boolean keepsWhole(boolean isCompressed) {
+        return storesBatches
+                && keepsTimestamps()
+                && (!isCompressed || TopicSettings.isCompressionEnabled(settings));
+    }
+
+    /** Whether all records would pass {@link #checkRecords} and {@link #checkRecord}. */
+    boolean admits(KafkaBatch batch) {
+        return (batch.hasAllKeys() || !TopicSettings.isCompacted(settings))
+                && batch.timestampMin() >= timestampMin()
+                && batch.timestampMax() <= timestampMax()
+                && batch.recordBytesMax() <= bytesMax
+                && !exceedsDefault(batch.recordBytesMax(), batch.sent().data().remaining());
     }
 
     /** Checks the size of a batch as it was sent, which is after compression. */
@@ -79,9 +100,7 @@ record BatchRules(
      * default if each of its records is within it, because version 0.2.0 did.
      */
     void checkRecord(int recordBytes, int sentBytes) {
-        if (recordBytes > sentBytesDefault
-                && sentBytes > sentBytesDefault
-                && !settings.containsKey(TopicSettings.MESSAGE_BYTES_MAX)) {
+        if (exceedsDefault(recordBytes, sentBytes)) {
             throw tooLarge(sentBytes, sentBytesDefault);
         }
         if (recordBytes > bytesMax) {
@@ -106,17 +125,8 @@ record BatchRules(
     int checkRecords(ByteBuffer in, int count, long baseTimestamp) {
         boolean needsKeys = TopicSettings.isCompacted(settings);
         boolean keepsTimestamps = keepsTimestamps();
-        long earliest =
-                nowMillis
-                        - TopicSettings.number(
-                                settings,
-                                TopicSettings.TIMESTAMP_BEFORE_MILLIS_MAX,
-                                Long.MAX_VALUE);
-        long latest =
-                nowMillis
-                        + Math.min(
-                                TopicSettings.timestampAfterMillisMax(settings),
-                                Long.MAX_VALUE - nowMillis);
+        long earliest = timestampMin();
+        long latest = timestampMax();
         var invalid = new ArrayList<BatchIndexAndErrorMessage>(0);
         Errors error = Errors.INVALID_RECORD;
         int negative = 0;
@@ -145,6 +155,25 @@ record BatchRules(
             throw new InvalidRecords(error, invalid);
         }
         return negative;
+    }
+
+    private boolean exceedsDefault(int recordBytes, int sentBytes) {
+        return recordBytes > sentBytesDefault
+                && sentBytes > sentBytesDefault
+                && !settings.containsKey(TopicSettings.MESSAGE_BYTES_MAX);
+    }
+
+    private long timestampMin() {
+        return nowMillis
+                - TopicSettings.number(
+                        settings, TopicSettings.TIMESTAMP_BEFORE_MILLIS_MAX, Long.MAX_VALUE);
+    }
+
+    private long timestampMax() {
+        return nowMillis
+                + Math.min(
+                        TopicSettings.timestampAfterMillisMax(settings),
+                        Long.MAX_VALUE - nowMillis);
     }
 
     private static String outOfRange(long timestamp, long earliest, long latest) {

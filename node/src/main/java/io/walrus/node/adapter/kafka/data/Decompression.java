@@ -1,10 +1,11 @@
 package io.walrus.node.adapter.kafka.data;
 
+import io.walrus.internal.BatchCodec;
 import io.walrus.node.adapter.kafka.api.Codecs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.util.Optional;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Measures and decompresses the records of batches. Measuring needs only a small buffer, so the
  * caller can wait for memory before it decompresses. Used by one thread.
+ *
+ * <p>{@link BatchCodec} does the work. Kafka's streams only measure a batch that is larger than the
+ * buffer, and read or refuse one in an unusual format.
  */
 final class Decompression {
 
@@ -32,7 +36,7 @@ final class Decompression {
     private static final int SNAPPY_FRAMING_BYTES = 16;
 
     private final BufferSupplier codecBuffers = BufferSupplier.create();
-    private byte[] kept = new byte[0];
+    private byte[] kept = new byte[FIRST_BYTES];
 
     /** The size whose records are in {@link #kept}, so that they are decompressed only once. */
     private @Nullable Size sizeOfKept;
@@ -45,6 +49,13 @@ final class Decompression {
             this.bytes = bytes;
         }
     }
+
+    /**
+     * The uncompressed records of a batch.
+     *
+     * @param isPortable whether every node and consumer can decompress them
+     */
+    record Plain(ByteBuffer records, boolean isPortable) {}
 
     /**
      * Measures the uncompressed records.
@@ -61,37 +72,29 @@ final class Decompression {
                         advice -> {
                             throw new UnsupportedCompressionTypeException(advice);
                         });
-        boolean isSnappy = batch.compressionType() == CompressionType.SNAPPY;
-        long bytes = isSnappy ? snappyBytes(stored.duplicate()) : count(batch, bytesMax);
+        sizeOfKept = null;
+        Optional<ByteBuffer> plain = codecOf(batch).tryDecompress(stored, kept);
+        long bytes;
+        if (plain.isPresent()) {
+            bytes = plain.get().remaining();
+        } else if (batch.compressionType() == CompressionType.SNAPPY) {
+            bytes = snappyBytes(stored.duplicate());
+        } else {
+            bytes = count(batch, bytesMax);
+        }
         if (bytes > bytesMax) {
             throw tooLarge(bytesMax);
         }
         var size = new Size((int) bytes);
-        if (!isSnappy && bytes < kept.length) {
-            sizeOfKept = size;
-        }
+        sizeOfKept = plain.isPresent() ? size : null;
         return size;
     }
 
-    /** Reads into {@link #kept}, and starts again at its beginning if it cannot grow any more. */
     private long count(DefaultRecordBatch batch, int bytesMax) {
-        sizeOfKept = null;
         try (InputStream in = batch.recordInputStream(codecBuffers)) {
             long length = 0;
-            while (length <= bytesMax) {
-                if (length == kept.length && length < KEPT_BYTES_MAX) {
-                    kept =
-                            Arrays.copyOf(
-                                    kept,
-                                    Math.min(
-                                            KEPT_BYTES_MAX,
-                                            Math.max(FIRST_BYTES, 2 * kept.length)));
-                }
-                int at = (int) (length % kept.length);
-                int read = in.read(kept, at, kept.length - at);
-                if (read < 0) {
-                    break;
-                }
+            int read;
+            while (length <= bytesMax && (read = in.read(kept)) >= 0) {
                 length += read;
             }
             return length;
@@ -101,16 +104,30 @@ final class Decompression {
     }
 
     /** Returns the uncompressed records of a measured batch. They are valid until the next call. */
-    ByteBuffer recordsOf(DefaultRecordBatch batch, ByteBuffer stored, Size size) {
+    Plain recordsOf(DefaultRecordBatch batch, ByteBuffer stored, Size size) {
         if (!batch.isCompressed()) {
-            return stored;
+            return new Plain(stored, true);
         }
         if (size.equals(sizeOfKept)) {
-            return ByteBuffer.wrap(kept, 0, size.bytes);
+            return new Plain(ByteBuffer.wrap(kept, 0, size.bytes), true);
         }
         sizeOfKept = null;
+        if (size.bytes > kept.length && size.bytes <= KEPT_BYTES_MAX) {
+            kept = new byte[Math.min(KEPT_BYTES_MAX, size.bytes + size.bytes / 4)];
+        }
         byte[] bytes = size.bytes <= kept.length ? kept : new byte[size.bytes];
-        kept = bytes.length <= KEPT_BYTES_MAX ? bytes : kept;
+        return codecOf(batch)
+                .tryDecompress(stored, bytes)
+                .filter(plain -> plain.remaining() == size.bytes)
+                .map(plain -> new Plain(plain, true))
+                .orElseGet(() -> new Plain(readStream(batch, bytes, size), false));
+    }
+
+    private static BatchCodec codecOf(DefaultRecordBatch batch) {
+        return BatchCodec.withId(batch.compressionType().id);
+    }
+
+    private ByteBuffer readStream(DefaultRecordBatch batch, byte[] bytes, Size size) {
         try (InputStream in = batch.recordInputStream(codecBuffers)) {
             int length = in.readNBytes(bytes, 0, size.bytes);
             if (in.read() >= 0) {

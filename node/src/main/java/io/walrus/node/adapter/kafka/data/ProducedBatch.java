@@ -1,7 +1,10 @@
 package io.walrus.node.adapter.kafka.data;
 
+import io.walrus.internal.KafkaBatch;
 import io.walrus.internal.KafkaRecordReader;
 import io.walrus.internal.NegativeTimestamps;
+import io.walrus.internal.WholeBatch;
+import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.storage.format.ProducerSequence;
@@ -12,6 +15,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.errors.CorruptRecordException;
@@ -20,10 +24,11 @@ import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * A Kafka record batch, converted to entries in {@link RecordFormat}.
+ * A Kafka record batch, ready to be appended.
  *
- * <p>Kafka's classes check the batch and decompress it. The records are converted in one pass into
- * one array, because Kafka's iterator allocates several objects for each.
+ * <p>A usual batch is checked in one pass and stays whole, as {@link BatchPayloads}. Any other is
+ * converted to entries in {@link RecordFormat}. Only the conversion refuses records, so a producer
+ * gets the same error at every feature level.
  *
  * @param records the encoded records, each with room for its entry header
  * @param first identifies the producer and the first record, if the producer is idempotent
@@ -36,11 +41,17 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
     /** The buffer objects that refer to one record on its way to the log. */
     private static final int OBJECT_BYTES = 128;
 
+    /** With fewer records, the header of a batch costs more than converting them. */
+    private static final int WHOLE_RECORDS_MIN = 8;
+
+    /** Limits what a reader has to expand for the sake of one record. */
+    private static final int WHOLE_BYTES_MAX = 8 << 20;
+
     /**
      * A batch that is checked and measured, but not converted yet. Its methods throw an {@link
      * org.apache.kafka.common.errors.ApiException} with the error for the producer.
      *
-     * @param stored the bytes after the batch's header
+     * @param stored the batch, with its position after the header
      */
     record Measured(
             DefaultRecordBatch batch, ByteBuffer stored, Decompression.Size size, int count) {
@@ -65,14 +76,34 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
 
         ProducedBatch convert(BatchRules rules, Decompression decompression) {
             return orCorrupt(
-                    () ->
-                            new ProducedBatch(
-                                    ProducedBatch.convert(
-                                            decompression.recordsOf(
-                                                    batch, stored.duplicate(), size),
-                                            batch,
-                                            rules),
-                                    sequenceOf(batch)));
+                    () -> new ProducedBatch(payloads(rules, decompression), sequenceOf(batch)));
+        }
+
+        private List<ByteBuffer> payloads(BatchRules rules, Decompression decompression) {
+            Decompression.Plain plain = decompression.recordsOf(batch, stored.duplicate(), size);
+            if (plain.isPortable() && rules.keepsWhole(batch.isCompressed()) && gainsWhole(rules)) {
+                Optional<KafkaBatch> usual = inspect(plain.records()).filter(rules::admits);
+                if (usual.isPresent()) {
+                    return new BatchPayloads(usual.get().encode(roomBytes(batch)));
+                }
+            }
+            return ProducedBatch.convert(plain.records(), batch, rules);
+        }
+
+        /** Padding would take space that neither the reservation nor a topic's size counts. */
+        private boolean gainsWhole(BatchRules rules) {
+            boolean shrinks = WholeBatch.HEAD_BYTES + batch.sizeInBytes() < size.bytes;
+            boolean isPadded = stored.remaining() > size.bytes + size.bytes / 8;
+            return (shrinks || (count >= WHOLE_RECORDS_MIN && !isPadded))
+                    && convertedBytes() <= Math.min(WHOLE_BYTES_MAX, rules.memoryBytesMax() / 4);
+        }
+
+        private Optional<KafkaBatch> inspect(ByteBuffer records) {
+            try {
+                return KafkaBatch.inspect(stored.slice(0, stored.limit()), records);
+            } catch (IllegalArgumentException malformed) {
+                return Optional.empty();
+            }
         }
     }
 

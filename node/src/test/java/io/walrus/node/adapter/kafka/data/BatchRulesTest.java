@@ -75,7 +75,7 @@ final class BatchRulesTest {
         var batch =
                 MemoryRecords.withRecords(
                         Compression.NONE, new SimpleRecord(1, (byte[]) null, null, headers));
-        var rules = new BatchRules(limit(9 << 20), 0, 9 << 20, 9 << 20, NOW);
+        var rules = new BatchRules(limit(9 << 20), 0, 9 << 20, 9 << 20, NOW, true);
         var decompression = new Decompression();
 
         assertThatThrownBy(

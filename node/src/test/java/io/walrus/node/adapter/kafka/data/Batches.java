@@ -35,7 +35,12 @@ final class Batches {
 
     /** The node takes 100,000 bytes as sent by default, and 1 MiB after decompression. */
     static ProducedBatch produce(MemoryRecords records, Map<String, String> configs) {
-        var rules = new BatchRules(configs, 100_000, 1 << 20, 4 << 20, NOW_MILLIS);
+        return produce(records, configs, true);
+    }
+
+    static ProducedBatch produce(
+            MemoryRecords records, Map<String, String> configs, boolean storesBatches) {
+        var rules = new BatchRules(configs, 100_000, 1 << 20, 4 << 20, NOW_MILLIS, storesBatches);
         var decompression = new Decompression();
         return ProducedBatch.Measured.of(records, rules, decompression)
                 .convert(rules, decompression);
