@@ -31,7 +31,7 @@ import java.util.concurrent.CompletionStage;
  * from a backup.</td></tr>
  * <tr><td>9</td><td>Segments that an operator has given up, restores into a cluster that is in
  * use, and compressed and compacted segments.</td></tr>
- * <tr><td>10</td><td>The formats that are new in version 0.4.0.</td></tr>
+ * <tr><td>10</td><td>The formats that are new in version 0.4.0, such as batches that are stored whole.</td></tr>
  * </table>
  */
 public final class FeatureLevel {

@@ -52,6 +52,9 @@ final class WalCommand implements Callable<Integer> {
                 known.topic().name(),
                 known.segment().map(segment -> "" + segment.number()).orElse("cursor"),
                 known::payloadIn,
-                known.isPacked() ? Optional.of(StoredStream::entriesIn) : Optional.empty());
+                known.isPacked() ? Optional.of(StoredStream::entriesIn) : Optional.empty(),
+                known.segment().isPresent() && !known.isPacked()
+                        ? Optional.of(StoredStream::expanded)
+                        : Optional.empty());
     }
 }

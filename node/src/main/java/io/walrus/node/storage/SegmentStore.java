@@ -237,7 +237,10 @@ public final class SegmentStore {
                 wal,
                 gate,
                 quorum,
-                feed,
+                (offset, entries, appendedAt) -> {
+                    replicas.savings().written(segment, offset, entries);
+                    feed.written(offset, entries, appendedAt);
+                },
                 options,
                 workers,
                 scheduler,
@@ -358,10 +361,21 @@ public final class SegmentStore {
                                     .or(() -> sizes.of(segment, known.count().orElse(0)))
                                     .map(size -> size.bytes() - packed().storedBytes(segment))
                                     .orElse(0L);
+                } else if (replicas.isHeld(segment)) {
+                    saved += savedByBatches(segment, known);
                 }
             }
         }
         return saved;
+    }
+
+    private long savedByBatches(StoredSegment segment, SegmentMetadata known) {
+        long byRecordedSize =
+                known.size()
+                        .filter(size -> replicas.isSealed(segment))
+                        .map(size -> size.bytes() - packed.storedBytes(segment))
+                        .orElse(0L);
+        return Math.max(0, replicas.savings().known(segment).orElse(byRecordedSize));
     }
 
     /**

@@ -3,6 +3,7 @@ package io.walrus.node.storage;
 import io.walrus.node.storage.copy.CursorLog;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.SegmentStreams;
+import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.PackedBlock;
@@ -52,6 +53,26 @@ public record StoredStream(StoredTopic topic, Optional<StoredSegment> segment, b
         return entries;
     }
 
+    /** Expands the batches among the entries of one write. Malformed ones are left as they are. */
+    public static List<Entry> expanded(List<Entry> write) {
+        Entry first = write.get(0);
+        try {
+            var entries = new ArrayList<Entry>(write.size());
+            for (ByteBuffer stored :
+                    StoredBatch.expandAll(
+                            first.offset(), write.stream().map(Entry::payload).toList())) {
+                entries.add(
+                        new Entry(
+                                first.offset() + entries.size(),
+                                first.timestampMillis(),
+                                stored.slice()));
+            }
+            return entries;
+        } catch (IllegalArgumentException malformed) {
+            return write;
+        }
+    }
+
     /**
      * The payload that a user appended, or a marker or a cursor's position as text. Other bytes are
      * returned unchanged.
@@ -65,7 +86,7 @@ public record StoredStream(StoredTopic topic, Optional<StoredSegment> segment, b
                             + EntryHeader.transactionOf(0, bytes));
         }
         if (segment.isPresent()) {
-            return EntryHeader.isOn(bytes)
+            return EntryHeader.isOn(bytes) && !EntryHeader.isBatch(bytes)
                     ? bytes.position(
                                     EntryHeader.payloadStart(
                                             bytes, EntryHeader.bodyStart(0, bytes)))

@@ -55,9 +55,9 @@ final class StatsVerb {
         }
     }
 
-    /** A stream of blocks is counted by the entries in them. */
+    /** A stream of blocks or batches is counted by the entries in them. */
     private static TopicScan.Totals scan(TopicScan scan, Topic topic) throws IOException {
-        if (topic.words().blocks().isEmpty()) {
+        if (topic.words().blocks().isEmpty() && topic.words().batch().isEmpty()) {
             return scan.run(0, (bytes, at) -> {});
         }
         var lengths = new LongSummaryStatistics();
@@ -71,12 +71,13 @@ final class StatsVerb {
                                 end.set(entry.offset() + 1);
                             }
                         });
+        boolean hasBlocks = topic.words().blocks().isPresent();
         return new TopicScan.Totals(
                 stored.files(),
                 stored.fileBytes(),
-                lengths.getCount(),
+                hasBlocks ? lengths.getCount() : stored.entries(),
                 lengths.getSum(),
-                end.get());
+                hasBlocks ? end.get() : stored.endOffset());
     }
 
     private void row(Topic topic, TopicScan.Totals totals) {

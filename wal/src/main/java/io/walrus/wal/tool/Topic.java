@@ -64,7 +64,7 @@ record Topic(StreamRecord stream, StreamWords words, SortedMap<String, Integer> 
             }
             at += length;
         }
-        return entries;
+        return words.batch().map(convert -> convert.apply(entries)).orElse(entries);
     }
 
     String name() {

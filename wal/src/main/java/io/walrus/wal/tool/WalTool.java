@@ -65,12 +65,24 @@ public final class WalTool {
      * @param blocks set if the stream stores blocks of your entries, for example to compress them.
      *     It returns the entries in a block, which {@code dump} and {@code stats} then show
      *     instead.
+     * @param batch converts the entries of one append to those that {@code dump} and {@code stats}
+     *     show. It must not throw.
      */
     public record StreamWords(
             String topic,
             String part,
             UnaryOperator<ByteBuffer> payload,
-            Optional<Function<ByteBuffer, List<Entry>>> blocks) {
+            Optional<Function<ByteBuffer, List<Entry>>> blocks,
+            Optional<UnaryOperator<List<Entry>>> batch) {
+
+        /** Creates the description of a stream whose appends need no conversion. */
+        public StreamWords(
+                String topic,
+                String part,
+                UnaryOperator<ByteBuffer> payload,
+                Optional<Function<ByteBuffer, List<Entry>>> blocks) {
+            this(topic, part, payload, blocks, Optional.empty());
+        }
 
         /** Creates the description of a stream that does not store blocks. */
         public StreamWords(String topic, String part, UnaryOperator<ByteBuffer> payload) {

@@ -2,6 +2,7 @@ package io.walrus.node.assembly.data;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
@@ -422,6 +423,9 @@ public final class DataPlaneWiring {
 
         store.whenDamaged(replicaMonitor::onDamage);
         store.reads().agreedCount(this::countOf);
+        store.replicas()
+                .savings()
+                .whenAllowed(() -> metadata.view().featureLevel() >= FeatureLevel.SAFEGUARDS);
         store.reads().checkpoints(this::checkpointOf);
         store.writers()
                 .whenAcked(

@@ -1,8 +1,10 @@
 package io.walrus.node.operation.read;
 
+import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.task.ConcurrencyLimit;
@@ -228,6 +230,18 @@ public final class EntryCounter {
             }
             stepBytes += stored.remaining();
             return true;
+        }
+
+        @Override
+        public Choice offerBatch(long offset, long appendedMillis, WholeBatch batch) {
+            if (segmentBase + offset >= range.end() || stepBytes >= STEP_BYTES) {
+                return Choice.STOP;
+            }
+            if (segmentBase + offset + batch.offsetCount() > range.end()) {
+                return Choice.EXPAND;
+            }
+            stepBytes += batch.payloadBytes();
+            return Choice.TAKE;
         }
 
         @Override

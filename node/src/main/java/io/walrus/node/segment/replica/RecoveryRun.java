@@ -222,6 +222,10 @@ final class RecoveryRun {
 
     /** An empty segment may have no stream to measure. */
     private CompletionStage<Optional<SegmentSize>> sizeOf(long count) {
+        if (count > 0 && store.replicas().savings().isSlow(stored)) {
+            // Readers wait for the seal, and the size can be recorded later.
+            return CompletableFuture.completedStage(Optional.empty());
+        }
         ClusterMetadata view = metadata.view();
         return count == 0 && view.featureLevel() >= FeatureLevel.SIZES
                 ? CompletableFuture.completedStage(Optional.of(SegmentSize.EMPTY))

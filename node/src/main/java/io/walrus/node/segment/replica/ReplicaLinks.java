@@ -175,7 +175,9 @@ final class ReplicaLinks {
     /** Reads entries from another node. */
     CompletionStage<Chunk> raw(int node, StoredSegment segment, long offset, int bytesMax) {
         var request = new Command.Raw(segment.topic().name(), segment.number(), offset, bytesMax);
-        return ask(node, segment, request).thenApply(ReplicaLinks::chunkIn);
+        return ask(node, segment, request)
+                .thenApply(ReplicaLinks::chunkIn)
+                .thenApply(TimedEntry::unpackPlaceholders);
     }
 
     private static Chunk chunkIn(Reply reply) {

@@ -241,7 +241,8 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
                         && RemovedSegments.isObsolete(held, metadata.view());
         return isReplaced
                 ? CompletableFuture.failedStage(Reason.CHANGED.refusal(held + " was compacted"))
-                : TimedEntry.read(store.replicas(), held, offset, bytesMax);
+                : TimedEntry.read(store.replicas(), held, offset, bytesMax)
+                        .thenApply(TimedEntry::packPlaceholders);
     }
 
     /** Answers PRODS from this node's copy of a sealed segment. */

@@ -317,10 +317,12 @@ final class SegmentCopier {
         ReplicaStore here = store.replicas();
         CompletionStage<Long> last = CompletableFuture.completedStage(has);
         long offset = has;
-        int most = (int) Math.min(entries.size(), count - has);
-        for (TimedEntry.Run run : TimedEntry.byTime(entries.subList(0, most))) {
+        for (TimedEntry.Run run : TimedEntry.byTime(entries)) {
+            if (offset >= count) {
+                break;
+            }
             CompletionStage<Long> stored =
-                    here.copy(segment, offset, run.entries(), run.appendedAt());
+                    here.copy(segment, offset, run.entries(), run.appendedAt(), count);
             last = last.thenCompose(before -> stored);
             offset += run.entries().size();
         }

@@ -2,7 +2,9 @@ package io.walrus.node.segment.replica;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.copy.ReplicaStore;
+import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.Payloads;
+import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
@@ -22,12 +24,18 @@ import java.util.concurrent.CompletionStage;
  * <pre>
  * | i64 time | u8 255 | i32 count | i32 n | n bytes | i32 n | ...
  * </pre>
+ *
+ * A negative n stands for that many placeholders of a {@link StoredBatch}. In a reply to RAW,
+ * consecutive placeholders are a pack of their own.
  */
 final class TimedEntry {
 
     private static final byte PACK = (byte) 255;
     private static final int COUNT_AT = Long.BYTES + 1;
     private static final int PACK_HEAD_BYTES = COUNT_AT + Integer.BYTES;
+
+    /** The most entries in one write of the log. It bounds what placeholders can allocate. */
+    private static final int COUNT_MAX = 200_000;
 
     /** Entries in a row with the same time, which are written together. */
     record Run(Instant appendedAt, List<ByteBuffer> entries) {}
@@ -41,11 +49,51 @@ final class TimedEntry {
     }
 
     private static ReplicaRequests.Chunk chunkOf(List<Entry> entries) {
-        return entries.isEmpty()
-                ? ReplicaRequests.Chunk.EMPTY
-                : new ReplicaRequests.Chunk(
-                        entries.stream().map(TimedEntry::write).toList(),
-                        entries.get(entries.size() - 1).offset() + 1);
+        if (entries.isEmpty()) {
+            return ReplicaRequests.Chunk.EMPTY;
+        }
+        var items = new ArrayList<Buffer>(entries.size());
+        boolean isInBatch = false;
+        for (Entry entry : entries) {
+            boolean isPlaceholder = EntryHeader.isPlaceholder(entry.payload());
+            items.add(isInBatch && isPlaceholder ? items.get(items.size() - 1) : write(entry));
+            isInBatch = isPlaceholder;
+        }
+        return new ReplicaRequests.Chunk(items, entries.get(entries.size() - 1).offset() + 1);
+    }
+
+    /** Shortens what {@link #read} returns, for a reply to RAW. */
+    static ReplicaRequests.Chunk packPlaceholders(ReplicaRequests.Chunk chunk) {
+        var items = new ArrayList<Buffer>();
+        var placeholders = new ArrayList<ByteBuffer>();
+        for (Buffer item : chunk.items()) {
+            ByteBuffer stored = Payloads.viewOf(item, Long.BYTES);
+            if (EntryHeader.isPlaceholder(stored)) {
+                placeholders.add(stored);
+                continue;
+            }
+            if (!placeholders.isEmpty()) {
+                items.add(pack(item.getLong(0), placeholders));
+                placeholders.clear();
+            }
+            items.add(item);
+        }
+        return placeholders.isEmpty() ? new ReplicaRequests.Chunk(items, chunk.end()) : chunk;
+    }
+
+    /** Reverses {@link #packPlaceholders}, so that each offset has an item. */
+    static ReplicaRequests.Chunk unpackPlaceholders(ReplicaRequests.Chunk chunk) {
+        var items = new ArrayList<Buffer>();
+        for (Buffer item : chunk.items()) {
+            if (isPack(item)) {
+                var stored = new ArrayList<ByteBuffer>();
+                unpack(Payloads.viewOf(item, COUNT_AT), stored, COUNT_MAX - items.size());
+                stored.forEach(entry -> items.add(write(item.getLong(0), entry)));
+            } else {
+                items.add(item);
+            }
+        }
+        return new ReplicaRequests.Chunk(items, chunk.end());
     }
 
     static Buffer write(Entry entry) {
@@ -84,14 +132,26 @@ final class TimedEntry {
     static Buffer pack(long millis, List<ByteBuffer> stored) {
         int bytes = PACK_HEAD_BYTES;
         for (ByteBuffer entry : stored) {
-            bytes += Integer.BYTES + entry.remaining();
+            if (!EntryHeader.isPlaceholder(entry)) {
+                bytes += (EntryHeader.isBatch(entry) ? 2 : 1) * Integer.BYTES + entry.remaining();
+            }
         }
         Buffer pack =
                 Buffer.buffer(bytes).appendLong(millis).appendByte(PACK).appendInt(stored.size());
+        int placeholders = 0;
         for (ByteBuffer entry : stored) {
-            append(pack.appendInt(entry.remaining()), entry);
+            if (EntryHeader.isPlaceholder(entry)) {
+                placeholders++;
+            } else {
+                append(appendPlaceholders(pack, placeholders).appendInt(entry.remaining()), entry);
+                placeholders = 0;
+            }
         }
-        return pack;
+        return appendPlaceholders(pack, placeholders);
+    }
+
+    private static Buffer appendPlaceholders(Buffer pack, int count) {
+        return count == 0 ? pack : pack.appendInt(-count);
     }
 
     private static Buffer append(Buffer out, ByteBuffer stored) {
@@ -120,6 +180,7 @@ final class TimedEntry {
     static List<Run> byTime(List<Buffer> entries) {
         var runs = new ArrayList<Run>();
         Run run = null;
+        int room = COUNT_MAX;
         for (Buffer entry : entries) {
             long millis = entry.getLong(0);
             if (run == null || run.appendedAt().toEpochMilli() != millis) {
@@ -127,7 +188,7 @@ final class TimedEntry {
                 runs.add(run);
             }
             if (isPack(entry)) {
-                unpack(Payloads.viewOf(entry, COUNT_AT), run.entries());
+                room -= unpack(Payloads.viewOf(entry, COUNT_AT), run.entries(), room);
             } else {
                 run.entries().add(Payloads.viewOf(entry, Long.BYTES));
             }
@@ -135,9 +196,18 @@ final class TimedEntry {
         return runs;
     }
 
-    private static void unpack(ByteBuffer in, List<ByteBuffer> entries) {
-        for (int left = in.getInt(); left > 0; left--) {
-            int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
+    /** Returns the number of placeholders among the entries that it has added. */
+    private static int unpack(ByteBuffer in, List<ByteBuffer> entries, int placeholdersMax) {
+        int placeholders = 0;
+        int left = in.getInt();
+        while (left > 0) {
+            int length = in.remaining() < Integer.BYTES ? 0 : in.getInt();
+            if (length < 0 && length >= -Math.min(left, placeholdersMax - placeholders)) {
+                StoredBatch.addPlaceholders(entries, -length);
+                placeholders -= length;
+                left += length;
+                continue;
+            }
             if (length < 1 || length > in.remaining()) {
                 throw new IllegalArgumentException(
                         "expected %d more entries in a pack, found %d bytes that are not entries"
@@ -145,6 +215,8 @@ final class TimedEntry {
             }
             entries.add(in.slice(in.position(), length));
             in.position(in.position() + length);
+            left--;
         }
+        return placeholders;
     }
 }

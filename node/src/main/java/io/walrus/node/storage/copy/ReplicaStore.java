@@ -46,6 +46,7 @@ public final class ReplicaStore {
     private final DamageRecord damage;
     private final SealedProducers producers;
     private final SharedSeals seals;
+    private final BatchSavings savings;
     private final Consumer<StoredSegment> whenDamaged;
     private final Map<StoredSegment, ReplicaWriter> writers = new ConcurrentHashMap<>();
     private final SharedRounds<Void> syncs = new SharedRounds<>(this::syncNow);
@@ -76,6 +77,12 @@ public final class ReplicaStore {
         this.workers = workers;
         this.producers = new SealedProducers(new StoredLog(wal, packed), this, workers);
         this.seals = new SharedSeals(wal, workers);
+        this.savings = new BatchSavings(wal);
+    }
+
+    /** What batches save in the segments on this node, including those that it leads. */
+    public BatchSavings savings() {
+        return savings;
     }
 
     /** The producers of the sealed segments on this node, including those that it led. */
@@ -86,7 +93,7 @@ public final class ReplicaStore {
     private ReplicaWriter writer(StoredSegment segment) {
         return writers.computeIfAbsent(
                 segment,
-                one -> new ReplicaWriter(streamOf(one), wal, workers, sealedEmpty.contains(one)));
+                one -> new ReplicaWriter(one, wal, savings, workers, sealedEmpty.contains(one)));
     }
 
     /**
@@ -109,12 +116,22 @@ public final class ReplicaStore {
     /** As {@link #store}, for entries that another node has. */
     public CompletionStage<Long> copy(
             StoredSegment segment, long offset, List<ByteBuffer> entries, Instant appendedAt) {
+        return copy(segment, offset, entries, appendedAt, Long.MAX_VALUE);
+    }
+
+    /** Like the method above, for only the entries before the offset {@code end}. */
+    public CompletionStage<Long> copy(
+            StoredSegment segment,
+            long offset,
+            List<ByteBuffer> entries,
+            Instant appendedAt,
+            long end) {
         if (packed.isPacked(segment)) {
             return CompletableFuture.completedStage(count(segment));
         }
         return hasOnlyBlocks(segment)
                 ? CompletableFuture.failedStage(takesNoEntries(segment))
-                : writer(segment).copy(offset, entries, appendedAt);
+                : writer(segment).copy(offset, entries, appendedAt, end);
     }
 
     /** Whether an append would create a stream that must not exist. */
@@ -329,6 +346,7 @@ public final class ReplicaStore {
                     writers.remove(segment);
                     sealedEmpty.remove(segment);
                     packed.delete(segment);
+                    savings.forget(segment);
                     damage.forget(segment);
                     return null;
                 });
@@ -336,6 +354,7 @@ public final class ReplicaStore {
 
     public void forget(StoredTopic topic) {
         damage.forget(topic);
+        savings.forget(topic);
         sealedEmpty.removeIf(segment -> segment.topic().equals(topic));
         writers.keySet().removeIf(segment -> segment.topic().equals(topic));
     }

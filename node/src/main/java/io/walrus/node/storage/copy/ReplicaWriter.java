@@ -1,11 +1,16 @@
 package io.walrus.node.storage.copy;
 
 import io.walrus.node.storage.engine.SegmentStateException;
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.SegmentStreams;
+import io.walrus.node.storage.format.StoredBatch;
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.QueuedAppend;
 import io.walrus.wal.Entry;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -24,8 +29,11 @@ import java.util.function.Supplier;
 final class ReplicaWriter {
 
     private static final int AT_ONCE_ENTRIES_MAX = 16;
+    private static final int AT_ONCE_OFFSETS_MAX = 2_000;
     private static final int COMPARED_BYTES = 256 << 10;
 
+    private final StoredSegment segment;
+    private final BatchSavings savings;
     private final String stream;
     private final Wal wal;
     private final Executor workers;
@@ -44,9 +52,16 @@ final class ReplicaWriter {
     private CompletionStage<Long> lastWrite;
     private CompletionStage<Void> lastMove = CompletableFuture.completedStage(null);
 
-    ReplicaWriter(String stream, Wal wal, Executor workers, boolean isFenced) {
+    ReplicaWriter(
+            StoredSegment segment,
+            Wal wal,
+            BatchSavings savings,
+            Executor workers,
+            boolean isFenced) {
         this.isFenced = isFenced;
-        this.stream = stream;
+        this.segment = segment;
+        this.savings = savings;
+        this.stream = SegmentStreams.streamOf(segment);
         this.wal = wal;
         this.workers = workers;
     }
@@ -78,10 +93,11 @@ final class ReplicaWriter {
      */
     private CompletionStage<Long> storeAtOnce(
             long offset, List<ByteBuffer> entries, Instant appendedAt) {
-        if (entries.size() > AT_ONCE_ENTRIES_MAX || !draining.compareAndSet(false, true)) {
+        if (!areFew(entries) || !draining.compareAndSet(false, true)) {
             return null;
         }
         try {
+            StoredBatch.requireUndivided(offset, entries);
             boolean isNext = queue.isEmpty() && !isFenced && offset == next;
             return isNext && QueuedAppend.bytesOf(entries) <= QueuedAppend.AT_ONCE_BYTES_MAX
                     ? wal.tryAppendBatchAsync(stream, entries, appendedAt)
@@ -98,9 +114,42 @@ final class ReplicaWriter {
         }
     }
 
+    /** A batch with its placeholders counts as one entry. */
+    private static boolean areFew(List<ByteBuffer> entries) {
+        return entries.size() <= AT_ONCE_ENTRIES_MAX
+                || (entries.size() <= AT_ONCE_OFFSETS_MAX
+                        && entries.stream()
+                                .filter(entry -> !EntryHeader.isPlaceholder(entry))
+                                .skip(AT_ONCE_ENTRIES_MAX)
+                                .findAny()
+                                .isEmpty());
+    }
+
     /** The same for entries that another node has; also behind a fence. */
-    CompletionStage<Long> copy(long offset, List<ByteBuffer> entries, Instant appendedAt) {
-        return inTurn(() -> append(offset, entries, appendedAt));
+    CompletionStage<Long> copy(
+            long offset, List<ByteBuffer> entries, Instant appendedAt, long end) {
+        return inTurn(() -> append(offset, before(end, offset, entries), appendedAt));
+    }
+
+    /** A recovery that meets damage can end a segment within a batch, which is then expanded. */
+    private static List<ByteBuffer> before(long end, long offset, List<ByteBuffer> entries) {
+        if (end - offset >= entries.size()) {
+            return entries;
+        }
+        int count = (int) (end - offset);
+        int from = count;
+        while (from > 0 && EntryHeader.isPlaceholder(entries.get(from - 1))) {
+            from--;
+        }
+        int to = count;
+        while (from < count
+                && to < entries.size()
+                && EntryHeader.isPlaceholder(entries.get(to - 1))) {
+            to++;
+        }
+        var kept = new ArrayList<>(entries.subList(0, from));
+        kept.addAll(StoredBatch.expandAll(offset + from, entries.subList(from, to)));
+        return kept.subList(0, count);
     }
 
     /**
@@ -201,6 +250,7 @@ final class ReplicaWriter {
             return written();
         }
         List<ByteBuffer> fresh = entries.subList(known, entries.size());
+        StoredBatch.requireUndivided(end, fresh);
         CompletionStage<Long> firstOffset = wal.appendBatchAsync(stream, fresh, appendedAt);
         next = end;
         return appended(fresh, firstOffset);
@@ -210,6 +260,7 @@ final class ReplicaWriter {
             List<ByteBuffer> entries, CompletionStage<Long> firstOffset) {
         int count = entries.size();
         producers.addAll(next, entries);
+        savings.written(segment, next, entries);
         next += count;
         lastWrite = firstOffset.thenApply(first -> first + count);
         return lastWrite;

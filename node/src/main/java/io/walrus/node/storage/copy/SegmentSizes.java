@@ -91,9 +91,11 @@ public final class SegmentSizes {
                         ? SegmentSize.EMPTY
                         : log.inEitherForm(
                                 segment,
-                                () -> measureOriginal(streamOf(segment), readable),
+                                () -> measureOriginal(segment, readable),
                                 PackedSegment::size);
-        measured.put(segment, size);
+        if (replicas.savings().isCounted(segment) || replicas.hasOnlyBlocks(segment)) {
+            measured.put(segment, size);
+        }
         return Optional.of(size);
     }
 
@@ -103,10 +105,11 @@ public final class SegmentSizes {
                 && !replicas.isDamaged(segment);
     }
 
-    private SegmentSize measureOriginal(String stream, long readable) {
+    private SegmentSize measureOriginal(StoredSegment segment, long readable) {
+        String stream = streamOf(segment);
         return new SegmentSize(
                 readable,
-                wal.usedBytes(stream),
+                replicas.savings().of(segment) + wal.usedBytes(stream),
                 appendedAt(stream, 0),
                 appendedAt(stream, readable - 1));
     }

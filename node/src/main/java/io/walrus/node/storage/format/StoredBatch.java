@@ -65,6 +65,59 @@ public record StoredBatch(long base, ProducerSequence first, long transaction, W
         }
     }
 
+    /**
+     * Checks that every placeholder among consecutive entries is followed by its batch.
+     *
+     * @throws IllegalArgumentException if a batch is divided, or its head is malformed
+     */
+    public static void requireUndivided(long offset, List<ByteBuffer> entries) {
+        long next = offset;
+        for (int i = 0; i < entries.size(); i++) {
+            ByteBuffer stored = entries.get(i);
+            if (!EntryHeader.isPlaceholder(stored)) {
+                requireNoPlaceholders(
+                        next,
+                        EntryHeader.isBatch(stored) ? read(offset + i, stored).base : offset + i);
+                next = offset + i + 1;
+            }
+        }
+        requireNoPlaceholders(next, offset + entries.size());
+    }
+
+    private static void requireNoPlaceholders(long from, long end) {
+        if (from < end) {
+            throw new IllegalArgumentException(
+                    "expected a batch for the placeholders from offset %d to %d, found none"
+                            .formatted(from, end - 1));
+        }
+    }
+
+    /**
+     * Replaces the batches and placeholders among consecutive entries with what they stand for.
+     *
+     * @throws IllegalArgumentException if a batch is divided or malformed
+     */
+    public static List<ByteBuffer> expandAll(long offset, List<ByteBuffer> entries) {
+        requireUndivided(offset, entries);
+        var expanded = new ArrayList<ByteBuffer>(entries.size());
+        for (int i = 0; i < entries.size(); i++) {
+            ByteBuffer stored = entries.get(i);
+            if (EntryHeader.isBatch(stored)) {
+                List<ByteBuffer> all = read(offset + i, stored).entries();
+                int missing = i + 1 - expanded.size();
+                expanded.addAll(all.subList(all.size() - missing, all.size()));
+            } else if (!EntryHeader.isPlaceholder(stored)) {
+                expanded.add(stored);
+            }
+        }
+        return expanded;
+    }
+
+    /** The total length of its {@link #entries}. */
+    public long expandedBytes() {
+        return batch.payloadBytes() + (long) batch.count() * headerAt(base).remaining();
+    }
+
     /** The offset after its last entry. */
     public long end() {
         return base + batch.count();

@@ -1,19 +1,23 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Ticker;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the blocks and indexes that readers have just decompressed. It takes at most half of a
- * memory budget, and drops what no reader has used for a second or two, so an idle node holds
+ * Keeps the blocks, indexes and batches that readers have just decompressed. It takes at most half
+ * of a memory budget, and drops what no reader has used for a second or two, so an idle node holds
  * nothing.
  *
  * <p>Thread-safe. The lock guards the slots and the reservation, and is not held during a load.
@@ -25,13 +29,15 @@ final class BlockCache {
     /** The budget until the node has set its own. */
     private static final long BUDGET_BYTES = 16 << 20;
 
-    /** A decompressed part of a packed segment. */
+    /** A decompressed part of a segment. */
     interface Cached {
         long memoryBytes();
     }
 
-    /** The segment is compared by identity, so a new copy shares nothing with a deleted one. */
-    private record Key(PackedSegment segment, long number) {}
+    /**
+     * A packed segment is compared by identity, so a new copy shares nothing with a deleted one.
+     */
+    private record Key(Object segment, long number) {}
 
     private static final class Slot {
         final Cached value;
@@ -47,6 +53,9 @@ final class BlockCache {
 
     /** A reader waits for the thread that is already reading ahead, instead of repeating it. */
     private final Map<Key, Object> loading = new ConcurrentHashMap<>();
+
+    /** The numbers of each segment's {@link ExpandedEntries}. A miss needs no lock. */
+    private final Map<Object, NavigableSet<Long>> ends = new ConcurrentHashMap<>();
 
     private final Ticker ticker;
     private MemoryBudget budget = new MemoryBudget(BUDGET_BYTES);
@@ -69,7 +78,7 @@ final class BlockCache {
     }
 
     /** Never blocks. */
-    synchronized @Nullable Cached find(PackedSegment segment, long number) {
+    synchronized @Nullable Cached find(Object segment, long number) {
         Slot slot = slots.get(new Key(segment, number));
         if (slot == null) {
             return null;
@@ -99,9 +108,64 @@ final class BlockCache {
      * Drops a block that a reader has passed. Otherwise one scan would fill the cache, and Kafka
      * fetches, which share the budget, would stop reading ahead.
      */
-    synchronized void discard(PackedSegment segment, long number) {
-        Slot slot = slots.remove(new Key(segment, number));
-        if (slot != null && memory != null) {
+    synchronized void discard(Object segment, long number) {
+        var key = new Key(segment, number);
+        Slot slot = slots.remove(key);
+        if (slot != null) {
+            release(key, slot);
+        }
+    }
+
+    /** Returns the entries that include an offset, if they are here. Never blocks. */
+    @Nullable ExpandedEntries entriesAt(StoredSegment segment, long offset) {
+        Long end = endsOf(segment).higher(offset);
+        return end != null
+                        && find(segment, end) instanceof ExpandedEntries found
+                        && found.base() <= offset
+                ? found
+                : null;
+    }
+
+    /** Keeps entries, in place of the last ones before the offset at which their reader began. */
+    synchronized void keepEntries(StoredSegment segment, ExpandedEntries entries, long readFrom) {
+        Long passed = endsOf(segment).floor(readFrom);
+        if (passed != null) {
+            discard(segment, passed);
+        }
+        var key = new Key(segment, entries.end());
+        keep(key, entries);
+        if (slots.containsKey(key)) {
+            ends.computeIfAbsent(segment, first -> new ConcurrentSkipListSet<>())
+                    .add(entries.end());
+        }
+    }
+
+    void discardEntries(StoredSegment segment) {
+        endsOf(segment).forEach(end -> discard(segment, end));
+    }
+
+    /** Of a larger batch, only a part is kept. */
+    synchronized long entriesBytesMax() {
+        return budget.limitBytes() / 8;
+    }
+
+    /** Counts memory that a read needs briefly, even beyond the budget. The caller closes it. */
+    synchronized Reservation charge(long bytes) {
+        Reservation charged = budget.newReservation();
+        charged.add(bytes);
+        return charged;
+    }
+
+    private NavigableSet<Long> endsOf(Object segment) {
+        return ends.getOrDefault(segment, Collections.emptyNavigableSet());
+    }
+
+    private void release(Key key, Slot slot) {
+        NavigableSet<Long> known = ends.get(key.segment());
+        if (known != null && known.remove(key.number()) && known.isEmpty()) {
+            ends.remove(key.segment());
+        }
+        if (memory != null) {
             memory.remove(slot.value.memoryBytes());
         }
     }
@@ -116,12 +180,13 @@ final class BlockCache {
             memory = budget.newReservation();
         }
         ticker.request();
-        Iterator<Slot> oldest = slots.values().iterator();
+        Iterator<Map.Entry<Key, Slot>> oldest = slots.entrySet().iterator();
         while (memory.bytes() + bytes > limitBytes || !memory.tryAdd(bytes)) {
             if (!oldest.hasNext()) {
                 return value;
             }
-            memory.remove(oldest.next().value.memoryBytes());
+            Map.Entry<Key, Slot> evicted = oldest.next();
+            release(evicted.getKey(), evicted.getValue());
             oldest.remove();
         }
         slots.put(key, new Slot(value));
@@ -132,10 +197,11 @@ final class BlockCache {
         if (memory == null) {
             return false;
         }
-        for (Iterator<Slot> all = slots.values().iterator(); all.hasNext(); ) {
-            Slot slot = all.next();
+        for (Iterator<Map.Entry<Key, Slot>> all = slots.entrySet().iterator(); all.hasNext(); ) {
+            Map.Entry<Key, Slot> held = all.next();
+            Slot slot = held.getValue();
             if (!slot.isUsed) {
-                memory.remove(slot.value.memoryBytes());
+                release(held.getKey(), slot);
                 all.remove();
             }
             slot.isUsed = false;
@@ -148,6 +214,7 @@ final class BlockCache {
 
     synchronized void clear() {
         slots.clear();
+        ends.clear();
         if (memory != null) {
             memory.close();
             memory = null;

@@ -1,9 +1,14 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.internal.WholeBatch;
 import io.walrus.node.storage.engine.BatchVisitor;
 import io.walrus.node.storage.engine.BatchVisitor.Choice;
+import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredBatch;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Reservation;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
@@ -20,6 +25,12 @@ final class ExpandingVisit implements EntryVisitor {
 
     private static final long[] NO_TRANSACTIONS = {};
 
+    /** The buffer objects of an expanded entry. */
+    private static final long ENTRY_OVERHEAD_BYTES = 128;
+
+    private final BlockCache cache;
+    private final StoredSegment segment;
+    private final long from;
     private final EntryVisitor visitor;
     private final boolean needsBodies;
 
@@ -28,7 +39,18 @@ final class ExpandingVisit implements EntryVisitor {
 
     private boolean isStopped;
 
-    ExpandingVisit(long offset, EntryVisitor visitor, boolean needsBodies) {
+    /** Whether the log has shown an entry, after which it no longer throws for damage. */
+    private boolean hasRead;
+
+    ExpandingVisit(
+            BlockCache cache,
+            StoredSegment segment,
+            long offset,
+            EntryVisitor visitor,
+            boolean needsBodies) {
+        this.cache = cache;
+        this.segment = segment;
+        this.from = offset;
         this.next = offset;
         this.visitor = visitor;
         this.needsBodies = needsBodies;
@@ -39,12 +61,24 @@ final class ExpandingVisit implements EntryVisitor {
     }
 
     /** As {@link Wal#visit}. */
-    long run(Wal wal, String stream) {
-        long from = next;
+    long run(Wal wal) {
+        String stream = SegmentStreams.streamOf(segment);
+        // A batch that is read from its start has to be offered first.
+        ExpandedEntries known = cache.entriesAt(segment, from);
+        if (known != null
+                && known.base() < from
+                && known.end() <= wal.endOffset(stream)
+                && !visitKnown(known)) {
+            return next;
+        }
         try {
-            long reached = wal.visit(stream, from, this);
+            long reached = wal.visit(stream, next, this);
             if (!isStopped) {
                 requireNoPlaceholderBefore(reached);
+            }
+        } catch (WalException refused) {
+            if (next == from || hasRead || !StorageFailures.isDamage(refused)) {
+                throw refused;
             }
         } catch (BadBatch bad) {
             if (next == from) {
@@ -59,6 +93,7 @@ final class ExpandingVisit implements EntryVisitor {
 
     @Override
     public boolean visit(long offset, long appendedMillis, ByteBuffer stored) {
+        hasRead = true;
         if (EntryHeader.isPlaceholder(stored)) {
             return true;
         }
@@ -89,15 +124,51 @@ final class ExpandingVisit implements EntryVisitor {
                 next = stored.end();
                 return reader.wantsMore();
             }
-            if (choice == Choice.STOP || !reader.mayExpand(stored.batch())) {
+            if (choice == Choice.STOP) {
                 return false;
             }
         }
-        List<ByteBuffer> entries = decoded(stored::entries);
-        return visitEach(
-                stored.end(),
-                appendedMillis,
-                offset -> entries.get((int) (offset - stored.base())));
+        ExpandedEntries known = cache.entriesAt(segment, next);
+        return (known == null || visitKnown(known))
+                && (next == stored.end() || expand(appendedMillis, stored));
+    }
+
+    private boolean visitKnown(ExpandedEntries known) {
+        return visitEach(known.end(), known.appendedMillis(), known::entryAt);
+    }
+
+    /** Only the batch in which the visitor stops is cached. */
+    private boolean expand(long appendedMillis, StoredBatch stored) {
+        WholeBatch batch = stored.batch();
+        if (visitor instanceof BatchVisitor reader && !reader.mayExpand(batch)) {
+            return false;
+        }
+        long base = stored.base();
+        ExpandedEntries kept;
+        Reservation memory =
+                cache.charge(
+                        batch.plainBytes()
+                                + stored.expandedBytes()
+                                + ENTRY_OVERHEAD_BYTES * batch.count());
+        try {
+            List<ByteBuffer> entries = decoded(stored::entries);
+            if (visitEach(
+                    stored.end(),
+                    appendedMillis,
+                    at -> entries.get((int) (at - base)).duplicate())) {
+                return true;
+            }
+            if (next == stored.end()) {
+                return false;
+            }
+            kept =
+                    ExpandedEntries.around(
+                            next, base, appendedMillis, entries, cache.entriesBytesMax());
+        } finally {
+            memory.close();
+        }
+        cache.keepEntries(segment, kept, from);
+        return false;
     }
 
     private boolean visitEach(long end, long appendedMillis, LongFunction<ByteBuffer> entryAt) {

@@ -141,6 +141,10 @@ public final class PackedSegments {
         cache.chargeTo(budget);
     }
 
+    BlockCache cache() {
+        return cache;
+    }
+
     /** Whether this node can read zstd blocks. */
     public boolean hasZstd() {
         return codec == BlockCodec.ZSTD;
@@ -356,6 +360,7 @@ public final class PackedSegments {
     public void deleteOriginal(StoredSegment segment) {
         if (hasOriginal(segment)) {
             HeldStreams.delete(wal, List.of(streamOf(segment)));
+            cache.discardEntries(segment);
         }
     }
 

@@ -38,11 +38,9 @@ public final class StoredLog implements SegmentLog {
 
     private long visit(
             StoredSegment segment, long offset, EntryVisitor visitor, boolean needsBodies) {
-        var visit = new ExpandingVisit(offset, visitor, needsBodies);
+        var visit = new ExpandingVisit(packed.cache(), segment, offset, visitor, needsBodies);
         return inEitherForm(
-                segment,
-                () -> visit.run(wal, streamOf(segment)),
-                blocks -> blocks.visit(visit.next(), visitor));
+                segment, () -> visit.run(wal), blocks -> blocks.visit(visit.next(), visitor));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.walrus.node.storage.producer;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.format.BatchPayloads;
+import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.task.Scheduler;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -44,6 +45,16 @@ public final class QueuedAppend {
         this.bytes = bytesOf(request.payloads());
         this.whenDone = whenDone;
         this.observer = observer;
+    }
+
+    /** Whether the log has to copy so little that an event loop may write it. */
+    public boolean isSmall() {
+        return request.payloads() instanceof BatchPayloads whole
+                        && request.isAtomic()
+                        && StoredBatch.fits(whole.batch())
+                ? whole.batch().encodedBytes() + (Integer.BYTES + 1L) * whole.size()
+                        <= AT_ONCE_BYTES_MAX
+                : bytes <= AT_ONCE_BYTES_MAX;
     }
 
     public static long bytesOf(List<ByteBuffer> payloads) {

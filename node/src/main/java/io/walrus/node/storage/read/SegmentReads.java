@@ -424,6 +424,9 @@ public final class SegmentReads {
                 return Choice.STOP;
             }
             next = offset;
+            if (sink.isolation() == RecordSink.Isolation.STORED) {
+                return Choice.EXPAND;
+            }
             for (long transaction : transactions) {
                 Action action = filter().actionFor(transaction);
                 if (action != Action.OFFER) {

@@ -212,7 +212,7 @@ public final class SegmentWriter {
     private void writeOrSchedule() {
         if (draining.compareAndSet(false, true)) {
             QueuedAppend next = queue.peek();
-            if (next == null || next.bytes <= QueuedAppend.AT_ONCE_BYTES_MAX) {
+            if (next == null || next.isSmall()) {
                 drain(false);
             } else {
                 workers.execute(() -> drain(true));

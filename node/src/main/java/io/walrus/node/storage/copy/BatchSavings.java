@@ -1,0 +1,173 @@
+package io.walrus.node.storage.copy;
+
+import static io.walrus.node.storage.format.SegmentStreams.streamOf;
+
+import io.walrus.node.storage.engine.HeldStreams;
+import io.walrus.node.storage.engine.StorageFailures;
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.StoredBatch;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Counts how many more bytes each segment that is not packed would use if its batches were
+ * expanded. Sizes and their limits therefore do not depend on how a producer compresses. Writers
+ * report what they store, and what an earlier process stored is scanned once, without
+ * decompression. Thread-safe.
+ */
+public final class BatchSavings {
+
+    private static final long QUICK_SCAN_BYTES_MAX = 4 << 20;
+
+    /**
+     * @param reportedFrom the offset from which the reports of writers count
+     * @param needsScan whether the entries before it have yet to be counted
+     */
+    private record Tally(long bytes, long reportedFrom, boolean needsScan) {
+        static Tally from(long offset) {
+            return new Tally(0, offset, offset > 0);
+        }
+    }
+
+    private final Wal wal;
+    private final Map<StoredSegment, Tally> tallies = new ConcurrentHashMap<>();
+    private volatile BooleanSupplier areBatchesAllowed = () -> true;
+
+    BatchSavings(Wal wal) {
+        this.wal = wal;
+    }
+
+    /** Sets who knows whether the cluster stores batches. Nothing is scanned until it does. */
+    public void whenAllowed(BooleanSupplier source) {
+        areBatchesAllowed = source;
+    }
+
+    /** Reports a write that the log has accepted. Does not block. */
+    public void written(StoredSegment segment, long offset, List<ByteBuffer> entries) {
+        var sum = new Sum(offset);
+        for (int i = 0; i < entries.size(); i++) {
+            sum.add(offset + i, entries.get(i));
+        }
+        long bytes = sum.bytes;
+        if (offset == 0) {
+            tallies.put(segment, new Tally(bytes, 0, false));
+        } else if (bytes != 0) {
+            tallies.compute(
+                    segment,
+                    (same, known) ->
+                            plus(known == null ? Tally.from(offset) : known, offset, bytes));
+        }
+    }
+
+    private static Tally plus(Tally known, long offset, long bytes) {
+        return offset < known.reportedFrom()
+                ? known
+                : new Tally(known.bytes() + bytes, known.reportedFrom(), known.needsScan());
+    }
+
+    /** The saved bytes, unless they need a scan. They are negative if batches take more space. */
+    public OptionalLong known(StoredSegment segment) {
+        Tally tally = tallies.get(segment);
+        if (tally != null && !tally.needsScan()) {
+            return OptionalLong.of(tally.bytes());
+        }
+        return tally != null || areBatchesAllowed.getAsBoolean()
+                ? OptionalLong.empty()
+                : OptionalLong.of(0);
+    }
+
+    /** Whether {@link #of} has counted, and not relied on a view that may be out of date. */
+    boolean isCounted(StoredSegment segment) {
+        return tallies.containsKey(segment);
+    }
+
+    /** Whether {@link #of} would have to read much. Does not block. */
+    public boolean isSlow(StoredSegment segment) {
+        return known(segment).isEmpty()
+                && HeldStreams.measure(wal, streamOf(segment), wal::usedBytes)
+                        > QUICK_SCAN_BYTES_MAX;
+    }
+
+    /** Returns the saved bytes, and blocks if they need a scan. */
+    public long of(StoredSegment segment) {
+        return known(segment).orElseGet(() -> complete(segment));
+    }
+
+    private long complete(StoredSegment segment) {
+        String stream = streamOf(segment);
+        long end =
+                tallies.computeIfAbsent(segment, first -> Tally.from(wal.endOffset(stream)))
+                        .reportedFrom();
+        long scanned = scan(stream, end);
+        Tally whole =
+                tallies.computeIfPresent(
+                        segment,
+                        (same, known) ->
+                                known.needsScan()
+                                        ? new Tally(known.bytes() + scanned, end, false)
+                                        : known);
+        return whole == null ? scanned : whole.bytes();
+    }
+
+    private long scan(String stream, long end) {
+        var sum = new Sum(0);
+        try {
+            long reached =
+                    end == 0
+                            ? 0
+                            : wal.visit(
+                                    stream,
+                                    0,
+                                    (offset, millis, stored) -> sum.add(offset, stored) < end);
+            // The entries from the first damaged one on are assumed to resemble the others.
+            return Math.round((double) sum.bytes * end / Math.max(1, reached));
+        } catch (WalException refused) {
+            if (!StorageFailures.isDamage(refused)) {
+                throw refused;
+            }
+            return sum.bytes;
+        }
+    }
+
+    void forget(StoredSegment segment) {
+        tallies.remove(segment);
+    }
+
+    void forget(StoredTopic topic) {
+        tallies.keySet().removeIf(segment -> segment.topic().equals(topic));
+    }
+
+    /** The savings of consecutive entries. */
+    private static final class Sum {
+        private long next;
+        private long bytes;
+
+        Sum(long offset) {
+            this.next = offset;
+        }
+
+        /** Returns the offset after the entries that are counted. */
+        long add(long offset, ByteBuffer stored) {
+            if (EntryHeader.isBatch(stored)) {
+                StoredBatch found = StoredBatch.read(offset, stored);
+                long placeholders = offset - next;
+                bytes +=
+                        found.expandedBytes() * (placeholders + 1) / found.batch().count()
+                                - placeholders
+                                - stored.remaining();
+            }
+            if (!EntryHeader.isPlaceholder(stored)) {
+                next = offset + 1;
+            }
+            return next;
+        }
+    }
+}
