@@ -550,6 +550,17 @@ public final class Wal implements Closeable {
         engine.sharedLogs().shareAbove(topics);
     }
 
+    /**
+     * Writes new {@linkplain #shareFilesAbove shared files} by direct I/O until the log is closed.
+     * Appends then take less CPU time, but only the current file stays in memory, so reading
+     * earlier entries waits for the disk. The log uses up to 48 MiB more direct memory and disk
+     * space. This has no effect unless the policy is {@link FsyncPolicy#each()}. If the file system
+     * has no direct I/O, the writes go through the page cache.
+     */
+    public void useDirectIo() {
+        engine.directFiles().enable();
+    }
+
     /** Closes the files that were not used since the previous call. They reopen when needed. */
     public void closeIdleFiles() {
         engine.fileLimits().closeIdleFiles();

@@ -10,6 +10,7 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -72,6 +73,17 @@ final class CrashPointsProofTest {
                                         calls,
                                         calls % 4 != 0,
                                         calls % 5 == 0 ? List.of(calls % 60) : List.of()));
+    }
+
+    @Test
+    void aCrashInAnyCallBreaksNoPromiseWithDirectIo() {
+        requireAllSurvived(
+                Backend.MAPPED,
+                calls ->
+                        new Simulation.Script(FsyncPolicy.each(), Backend.MAPPED, calls, Wal::open)
+                                .sharingFiles()
+                                .usingDirectIo()
+                                .cutAfter(calls, calls % 4 != 0, List.of()));
     }
 
     /** Of each number of calls, on every core, up to one that is more than a life has. */

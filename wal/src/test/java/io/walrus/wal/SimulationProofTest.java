@@ -95,6 +95,9 @@ final class SimulationProofTest {
             // Two lives in five keep topics in shared files: all of them, or all but the first.
             if (seed % 5 < 2 || Boolean.getBoolean("walrus.shared")) {
                 life.shareFilesAbove(seed % 4 == 0 ? 1 : 0);
+                if (seed % 7 < 3 || Boolean.getBoolean("walrus.direct")) {
+                    life.useDirectIo();
+                }
             }
             life.run();
         } catch (AssertionError broken) {

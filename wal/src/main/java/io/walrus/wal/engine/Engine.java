@@ -17,6 +17,7 @@ import io.walrus.wal.commit.Syncer;
 import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.BufferMemory;
+import io.walrus.wal.file.DirectFiles;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.file.ReservedSpace;
@@ -90,6 +91,7 @@ public final class Engine {
     private final Committer committer;
     private final StreamContext services;
     private final WriteBuffers tails;
+    private final DirectFiles directFiles;
     private final ReservedSpace reserve;
     private final SharedLogs sharedLogs;
     private final SharedLogCleaner cleaner;
@@ -154,11 +156,13 @@ public final class Engine {
                                 new BufferMemory(
                                         BufferMemory.defaultBytesMax(), SHARED_BUFFERS_MAX))
                         : tails;
+        int sharedFileBytes = (int) Math.min(options.fileBytes(), SharedLogs.FILE_BYTES_MAX);
+        this.directFiles = new DirectFiles(disk, dir, sharedFileBytes);
         var forSharedLogs =
                 new StreamContext(
                         disk,
                         dir.resolve(LogLayout.STREAMS),
-                        files.with(sharedBuffers, SharedLogs.FILE_BYTES_MAX),
+                        files.with(sharedBuffers, sharedFileBytes, each ? directFiles : null),
                         reserve,
                         preparer,
                         maker,
@@ -480,6 +484,7 @@ public final class Engine {
             stream.chain().markDurable();
         }
         tails.clear();
+        directFiles.clear();
     }
 
     public WalOptions options() {
@@ -545,6 +550,10 @@ public final class Engine {
         return sharedLogs;
     }
 
+    public DirectFiles directFiles() {
+        return directFiles;
+    }
+
     public FileLimits fileLimits() {
         return fileLimits;
     }
@@ -565,7 +574,10 @@ public final class Engine {
         long entries = 0;
         long payload = 0;
         long onDisk =
-                reserve.bytes() + tails.bytesOnDisk() + (journal == null ? 0 : journal.bytes());
+                reserve.bytes()
+                        + tails.bytesOnDisk()
+                        + directFiles.bytesOnDisk()
+                        + (journal == null ? 0 : journal.bytes());
         for (Stream stream : streams.values()) {
             entries += stream.entriesAcked();
             payload += stream.bytesAcked();

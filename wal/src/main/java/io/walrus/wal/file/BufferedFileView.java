@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** A view of a file and of its write buffer. */
 final class BufferedFileView extends FileView {
@@ -12,7 +13,7 @@ final class BufferedFileView extends FileView {
     private static final int COPIED_BYTES = 4 << 10;
 
     private final StreamFile.Used used;
-    private final Supplier<WriteBuffer> tail;
+    private final Supplier<@Nullable WriteBuffer> tail;
     private final FileIo file;
 
     /** A view of the file alone, once something is read from there. */
@@ -21,7 +22,7 @@ final class BufferedFileView extends FileView {
     /**
      * @param tail the file's tail at the time it is asked, or null
      */
-    BufferedFileView(StreamFile.Used used, Supplier<WriteBuffer> tail, FileIo file) {
+    BufferedFileView(StreamFile.Used used, Supplier<@Nullable WriteBuffer> tail, FileIo file) {
         this.used = used;
         this.tail = tail;
         this.file = file;

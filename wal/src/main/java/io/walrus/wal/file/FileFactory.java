@@ -2,6 +2,7 @@ package io.walrus.wal.file;
 
 import io.walrus.wal.Backend;
 import io.walrus.wal.WalException;
+import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.format.PreallocationMark;
@@ -38,6 +39,7 @@ public final class FileFactory {
 
     private final WriteBuffers tails;
     private final MappingLimit mappingLimit;
+    private final @Nullable DirectFiles directFiles;
     private final BufferMemory scratch = new BufferMemory(BufferMemory.defaultBytesMax() / 4);
 
     public FileFactory(
@@ -46,7 +48,7 @@ public final class FileFactory {
             long fileBytes,
             FileHandleCache openFiles,
             WriteBuffers tails) {
-        this(disk, backend, fileBytes, openFiles, tails, new MappingLimit(disk.mappings()));
+        this(disk, backend, fileBytes, openFiles, tails, new MappingLimit(disk.mappings()), null);
     }
 
     private FileFactory(
@@ -55,19 +57,22 @@ public final class FileFactory {
             long fileBytes,
             FileHandleCache openFiles,
             WriteBuffers tails,
-            MappingLimit mappingLimit) {
+            MappingLimit mappingLimit,
+            @Nullable DirectFiles directFiles) {
         this.disk = disk;
         this.backend = backend;
         this.fileBytes = (int) fileBytes;
         this.openFiles = openFiles;
         this.tails = tails;
         this.mappingLimit = mappingLimit;
+        this.directFiles = directFiles;
     }
 
-    /** Returns a factory with other write buffers and a lower limit on the size of files. */
-    public FileFactory with(WriteBuffers buffers, int fileBytesMax) {
+    /** Returns a factory for shared files. Only a journaled log may write them directly. */
+    public FileFactory with(
+            WriteBuffers buffers, int sharedFileBytes, @Nullable DirectFiles direct) {
         return new FileFactory(
-                disk, backend, Math.min(fileBytes, fileBytesMax), openFiles, buffers, mappingLimit);
+                disk, backend, sharedFileBytes, openFiles, buffers, mappingLimit, direct);
     }
 
     public MappingLimit mappingLimit() {
@@ -115,6 +120,10 @@ public final class FileFactory {
             if (sizeBytes >= PREPARED_AHEAD_FROM_BYTES) {
                 handle.write(0, PreallocationMark.bytesOf(streamId, seq));
             }
+            DirectFiles.Slot slot = directFiles == null ? null : directFiles.acquire(sizeBytes);
+            if (slot != null) {
+                return openDirect(path, seq, handle, slot);
+            }
         } catch (IOException failed) {
             WalException refusal =
                     DiskErrors.of("create a file of %d bytes".formatted(sizeBytes), path, failed);
@@ -142,18 +151,34 @@ public final class FileFactory {
         return open(path, seq, sizeBytes, null, 0);
     }
 
+    private StreamFile openDirect(Path path, int seq, DiskFile made, DirectFiles.Slot slot)
+            throws IOException {
+        DiskFile file = disk.openDirect(path).orElse(made);
+        var handle = new FileHandle(disk, path, null, openFiles);
+        var bytes = new DirectFileIo(disk, handle, file, slot, ioOf(handle, fileBytes));
+        if (file != made) {
+            try {
+                made.close();
+            } catch (IOException failed) {
+                Closeables.allAfter(failed, bytes);
+                throw failed;
+            }
+        }
+        return new StreamFile(path, seq, fileBytes, fileBytes, bytes);
+    }
+
+    private FileIo ioOf(FileHandle handle, int sizeBytes) {
+        return switch (backend) {
+            case AUTO, MAPPED ->
+                    tails.over(handle, new FallbackFileIo(disk, handle, mappingLimit), sizeBytes);
+            case FILE_CHANNEL -> new ChannelFileIo(handle);
+            case IO_URING -> tails.over(handle, new ChannelFileIo(handle), sizeBytes);
+        };
+    }
+
     private StreamFile open(Path path, int seq, int sizeBytes, DiskFile made, int filledBytes) {
         var handle = new FileHandle(disk, path, made, openFiles);
-        FileIo bytes =
-                switch (backend) {
-                    case AUTO, MAPPED ->
-                            tails.over(
-                                    handle,
-                                    new FallbackFileIo(disk, handle, mappingLimit),
-                                    sizeBytes);
-                    case FILE_CHANNEL -> new ChannelFileIo(handle);
-                    case IO_URING -> tails.over(handle, new ChannelFileIo(handle), sizeBytes);
-                };
+        FileIo bytes = ioOf(handle, sizeBytes);
         if (made != null) {
             if (sizeBytes >= PREPARED_AHEAD_FROM_BYTES) {
                 // It may stay unused for long, and its zeros need no sync.

@@ -73,6 +73,7 @@ public final class Simulation {
     private boolean full;
 
     private int sharedAbove = Integer.MAX_VALUE;
+    private boolean usesDirectIo;
 
     public Simulation(long seed, BiFunction<WalOptions, Disk, Wal> opener) {
         this(new Random(seed * 0x9e3779b97f4a7c15L), seed, opener);
@@ -102,6 +103,17 @@ public final class Simulation {
         sharedAbove = count;
     }
 
+    public void useDirectIo() {
+        usesDirectIo = true;
+    }
+
+    private void configureSharing() {
+        wal.shareFilesAbove(sharedAbove);
+        if (usesDirectIo) {
+            wal.useDirectIo();
+        }
+    }
+
     /** The same short life each time, whose power goes in the middle of one certain call. */
     public static final class Script {
 
@@ -114,6 +126,11 @@ public final class Simulation {
                 BiFunction<WalOptions, Disk, Wal> opener) {
             simulation =
                     new Simulation(new Random(seed), Setting.scripted(policy, backend), opener);
+        }
+
+        public Script usingDirectIo() {
+            simulation.useDirectIo();
+            return this;
         }
 
         /** Makes all topics start in shared files. */
@@ -140,7 +157,7 @@ public final class Simulation {
         disk.cutPowerAfter(calls);
         try {
             wal = opener.apply(setting.options(), disk);
-            wal.shareFilesAbove(sharedAbove);
+            configureSharing();
             complete("opened");
             scriptedSteps();
         } catch (WalException refused) {
@@ -806,7 +823,7 @@ public final class Simulation {
     private boolean isOpened(boolean troubled) {
         try {
             wal = opener.apply(setting.options(), disk);
-            wal.shareFilesAbove(sharedAbove);
+            configureSharing();
             return true;
         } catch (WalException refused) {
             assertThat(refused.kind())

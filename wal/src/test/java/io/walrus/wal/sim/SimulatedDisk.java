@@ -402,7 +402,9 @@ public final class SimulatedDisk implements Disk {
     @Override
     public synchronized Optional<DiskFile> openDirect(Path file) {
         try {
-            return hasDirectIo ? Optional.of(open(file)) : Optional.empty();
+            return hasDirectIo
+                    ? Optional.of(((SimulatedFile) open(file)).direct())
+                    : Optional.empty();
         } catch (IOException refused) {
             return Optional.empty();
         }

@@ -1,5 +1,6 @@
 package io.walrus.wal.sim;
 
+import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.disk.MappedRegion;
 import java.io.IOException;
@@ -15,6 +16,7 @@ final class SimulatedFile implements DiskFile {
     private final Contents contents;
     private final boolean mayWrite;
     private boolean closed;
+    private int alignment = 1;
 
     SimulatedFile(SimulatedDisk disk, Path path, Contents contents, boolean mayWrite) {
         this.disk = disk;
@@ -23,11 +25,22 @@ final class SimulatedFile implements DiskFile {
         this.mayWrite = mayWrite;
     }
 
+    /** Makes this handle refuse the writes that direct I/O refuses. */
+    SimulatedFile direct() {
+        alignment = Disk.BLOCK_BYTES;
+        return this;
+    }
+
     @Override
     public void write(long position, ByteBuffer bytes) throws IOException {
         synchronized (disk) {
             requireOpen();
             requireWritable();
+            if (position % alignment != 0
+                    || bytes.remaining() % alignment != 0
+                    || (alignment > 1 && bytes.alignmentOffset(bytes.position(), alignment) != 0)) {
+                throw new IOException(path + ": a direct write must be aligned");
+            }
             disk.write(path, contents, position, bytes);
             bytes.position(bytes.limit());
         }
