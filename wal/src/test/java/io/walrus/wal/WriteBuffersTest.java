@@ -164,6 +164,22 @@ final class WriteBuffersTest {
     }
 
     @Test
+    void aSyncFailsIfTheDiskHasDamagedATailFile() {
+        var log = busyLog(FsyncPolicy.none());
+        log.append("unsynced");
+        Path tail = tailFiles(log).get(0);
+        int at =
+                new String(log.disk.files().get(tail), StandardCharsets.ISO_8859_1)
+                        .indexOf("unsynced");
+        log.disk.flipBit(tail, 8L * at);
+        assertThat(refused(log.wal::sync).kind()).isEqualTo(Kind.FAILED);
+        log.killAndOpen();
+        assertThat(log.wal.recovery().damages()).isEmpty();
+        assertThat(log.read(TOPIC)).hasSize(1_000);
+        log.wal.close();
+    }
+
+    @Test
     void aLogThatIsClosedLeavesNoTailFile() {
         var log = busyLog(FsyncPolicy.none());
         assertThat(tailFiles(log)).hasSize(1);

@@ -144,10 +144,7 @@ public final class Engine {
         this.tails =
                 each
                         ? WriteBuffers.journaled(new BufferMemory(BufferMemory.defaultBytesMax()))
-                        : WriteBuffers.withTailFiles(
-                                new BufferMemory(BufferMemory.defaultBytesMax()),
-                                new TailFiles(disk, dir),
-                                options.fileBytes());
+                        : WriteBuffers.withTailFiles(new TailFiles(disk, dir), options.fileBytes());
         this.reserve = new ReservedSpace(disk, options);
         var files = new FileFactory(disk, options.backend(), options.fileBytes(), openFiles, tails);
         WriteBuffers sharedBuffers =

@@ -29,7 +29,7 @@ public final class BufferMemory {
     private record Released(ByteBuffer bytes, BooleanSupplier isUnused) {}
 
     public BufferMemory(long bytes) {
-        this(bytes, BufferedFileIo.BUFFERS_MAX);
+        this(bytes, JournaledBuffers.BUFFERS_MAX);
     }
 
     /**

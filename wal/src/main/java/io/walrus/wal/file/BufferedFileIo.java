@@ -5,12 +5,10 @@ import io.walrus.wal.format.FrameFormat;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.Deque;
 
 /**
  * A mapped file with a write buffer: its last frames are collected in memory and written together.
- * The journal or a tail file has a copy meanwhile; see {@link BufferCopy}.
+ * The journal or a tail file holds them meanwhile; see {@link BufferSource}.
  *
  * <p>Writing a page through a mapping costs a page fault, and at the next sync an interrupt on
  * every other processor. Writing the buffer through the file handle costs neither. If there is no
@@ -22,90 +20,43 @@ import java.util.Deque;
  */
 public final class BufferedFileIo implements FileIo {
 
-    static final int USUAL_BYTES_MAX = 32 << 10;
-    private static final int SMALLEST_BYTES = 4 << 10;
-    private static final int BUFFERS_PER_FILE = 16;
-    static final int BUFFERS_MAX = 2;
-
-    /**
-     * For a few busy files. The append that finds the buffer full waits until it is written, and
-     * with smaller buffers that shows in the 99th percentile.
-     */
-    private static final int ENLARGED_BYTES = 256 << 10;
-
-    private static final int ENLARGED_FROM_FILE_BYTES = 1 << 20;
-
-    /**
-     * A tail file doubles the processor cache that a buffer takes. So without a journal, a buffer
-     * is enlarged only for frames so short that hundreds of them share the wait.
-     */
-    private static final int SHORT_FRAME_BYTES_MAX = 256;
-
     private final FileHandle handle;
     private final UnbufferedFileIo file;
-    private final BufferMemory memory;
-    private final BufferCopy copy;
+    private final BufferSource source;
     private final WriteThrough through;
-    private final int usualBytes;
-    private final boolean mayEnlarge;
-    private final Deque<Retired> retired = new ArrayDeque<>(BUFFERS_MAX);
     private volatile WriteBuffer buffer;
 
-    /** Frames were appended up to here since the file was opened; 0 if none. */
-    private volatile int end;
+    /**
+     * Frames were appended up to here since the file was opened; 0 if none. A sync reads it after a
+     * flush under the stream's lock.
+     */
+    private int end;
 
-    /** The offsets of the stream; null before the first append. */
-    private Ends streamEnds;
-
-    private int buffers;
-    private int bufferBytes;
     private boolean toBuffer;
 
-    /** A flushed buffer; the journal may still read frames from it. */
-    private record Retired(ByteBuffer bytes, long upTo) {}
-
+    /** Creates a file of a journaled log. */
     public BufferedFileIo(
-            FileHandle handle,
-            UnbufferedFileIo file,
-            int sizeBytes,
-            BufferMemory memory,
-            BufferCopy copy) {
+            FileHandle handle, UnbufferedFileIo file, int sizeBytes, BufferMemory memory) {
+        this(handle, file, new JournaledBuffers(memory, sizeBytes));
+    }
+
+    BufferedFileIo(FileHandle handle, UnbufferedFileIo file, BufferSource source) {
         this.handle = handle;
         this.file = file;
-        this.memory = memory;
-        this.copy = copy;
+        this.source = source;
         this.through = new WriteThrough(handle, file);
-        int part = Math.max(SMALLEST_BYTES, sizeBytes / BUFFERS_PER_FILE);
-        // A power of two, so that other files can reuse the buffers.
-        this.usualBytes = Integer.highestOneBit(Math.min(USUAL_BYTES_MAX, part));
-        this.mayEnlarge = sizeBytes >= ENLARGED_FROM_FILE_BYTES;
     }
 
     @Override
     public void ensureBuffer(int position, int length, Ends ends) throws IOException {
         WriteBuffer current = buffer;
         if (current == null || !current.fits(position, length)) {
-            streamEnds = ends;
-            if (current != null) {
-                flushBuffer();
-                retire(current);
-            }
-            if (buffers == 0) {
-                bufferBytes = isEnlargedFor(length) ? ENLARGED_BYTES : usualBytes;
-            }
-            boolean isKept =
-                    length <= usualBytes && copy.begin(position, ends.nextOffset(), bufferBytes);
-            ByteBuffer next = isKept ? nextBuffer(ends.visibleEnd()) : null;
-            buffer = next == null ? null : new WriteBuffer(next, position);
+            flush(true);
+            buffer = null;
             // A reader that copies the old bytes must see that the buffer has changed.
             VarHandle.fullFence();
+            buffer = source.next(position, length, ends);
         }
-    }
-
-    private boolean isEnlargedFor(int frameBytes) {
-        return mayEnlarge
-                && (copy == BufferCopy.JOURNAL || frameBytes <= SHORT_FRAME_BYTES_MAX)
-                && memory.hasPlentyFor(BUFFERS_MAX * ENLARGED_BYTES);
     }
 
     @Override
@@ -114,29 +65,10 @@ public final class BufferedFileIo implements FileIo {
         return current != null && end <= position && current.fits(position, length);
     }
 
-    private void retire(WriteBuffer full) {
-        retired.add(new Retired(full.bytes(), copy.neededUpTo(streamEnds)));
-    }
-
-    /** A buffer whose frames are no longer read, or a new one if memory allows; or null. */
-    private ByteBuffer nextBuffer(long visibleEnd) {
-        Retired oldest = retired.peek();
-        if (oldest != null && oldest.upTo() <= visibleEnd) {
-            return retired.remove().bytes();
-        }
-
-        ByteBuffer acquired =
-                buffers == memory.buffersPerFileMax() ? null : memory.acquire(bufferBytes);
-        if (acquired != null) {
-            buffers++;
-        }
-        return acquired;
-    }
-
     @Override
     public ByteBuffer reserve(int position, int length) throws IOException {
         toBuffer = takesAtOnce(position, length);
-        return toBuffer ? buffer.bytes() : file.reserve(position, length);
+        return toBuffer ? buffer.reserve(position, length) : file.reserve(position, length);
     }
 
     @Override
@@ -158,8 +90,7 @@ public final class BufferedFileIo implements FileIo {
         if (end <= position) {
             end = FrameFormat.padded(position + length);
             if (toBuffer) {
-                buffer.filled(position + length, end);
-                copy.add(buffer.bytes(), index(position), end - position);
+                buffer.filled(position + length);
             }
         }
     }
@@ -183,6 +114,10 @@ public final class BufferedFileIo implements FileIo {
 
     @Override
     public void flushBuffer() throws IOException {
+        flush(false);
+    }
+
+    private void flush(boolean isFull) throws IOException {
         WriteBuffer current = buffer;
         if (current != null && current.isBehind()) {
             DiskFile to = handle.acquire();
@@ -191,6 +126,7 @@ public final class BufferedFileIo implements FileIo {
             } finally {
                 handle.release();
             }
+            source.requireIntact(current, isFull);
             current.written();
         }
     }
@@ -213,19 +149,8 @@ public final class BufferedFileIo implements FileIo {
     }
 
     private void discardBuffer(boolean written) {
-        WriteBuffer current = buffer;
         buffer = null;
-        // After an error in ensureBuffer it may be retired already.
-        if (current != null && retired.stream().noneMatch(old -> old.bytes() == current.bytes())) {
-            retire(current);
-        }
-        copy.end(written);
-        Ends ends = streamEnds;
-        for (Retired old : retired) {
-            memory.release(old.bytes(), () -> old.upTo() <= ends.visibleEnd());
-        }
-        retired.clear();
-        buffers = 0;
+        source.release(written);
     }
 
     @Override

@@ -39,7 +39,7 @@ final class BufferedFileView extends FileView {
             int inTail = Math.min(usedBytes - position, now.capacity() - (position - now.base()));
             ByteBuffer copy =
                     LittleEndian.allocate(Math.min(Math.max(length, COPIED_BYTES), inTail));
-            copy.put(0, now.bytes(), position - now.base(), copy.capacity());
+            now.copyTo(copy, position);
             VarHandle.loadLoadFence();
             if (tail.get() == now) {
                 look(copy, position);

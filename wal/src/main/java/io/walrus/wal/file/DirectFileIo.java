@@ -8,6 +8,7 @@ import io.walrus.wal.format.FrameFormat;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,7 +75,10 @@ final class DirectFileIo implements FileIo {
         if (position == FileHeader.MARK_AT) {
             becomeOrdinary();
         }
-        return image == null ? writerAt(position).reserve(position, length) : slot.image;
+        WriteBuffer current = image;
+        return current == null
+                ? writerAt(position).reserve(position, length)
+                : current.reserve(position, length);
     }
 
     private FileIo writerAt(int position) {
@@ -94,12 +98,10 @@ final class DirectFileIo implements FileIo {
 
     @Override
     public void commit(int position, int length) throws IOException {
-        WriteBuffer current = image;
-        if (current == null) {
+        if (image == null) {
             writerAt(position).commit(position, length);
         } else {
             end = FrameFormat.padded(position + length);
-            current.filled(position + length, end);
         }
     }
 
@@ -189,8 +191,8 @@ final class DirectFileIo implements FileIo {
         write(0, usedBytes);
         file.force();
         disk.rename(slot.spare, path);
-        disk.syncDirectory(path.getParent());
-        disk.syncDirectory(slot.spare.getParent());
+        disk.syncDirectory(Objects.requireNonNull(path.getParent()));
+        disk.syncDirectory(Objects.requireNonNull(slot.spare.getParent()));
     }
 
     private synchronized void becomeOrdinary() throws IOException {

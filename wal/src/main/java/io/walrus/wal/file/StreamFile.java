@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,10 @@ public final class StreamFile {
 
     /** The minimum that a file with a large write buffer is filled ahead of its frames. */
     private static final int AHEAD_BYTES = 256 << 10;
+
+    /** Publishes a frame without a fence, which would wait for its bytes to reach the cache. */
+    private static final AtomicIntegerFieldUpdater<StreamFile> USED_BYTES =
+            AtomicIntegerFieldUpdater.newUpdater(StreamFile.class, "usedBytes");
 
     private final Path path;
     private final int seq;
@@ -98,7 +103,7 @@ public final class StreamFile {
     /** Publishes the frames that were added to {@link #shared()}. */
     public void sharedUpTo(long offset, int position) {
         endOffset = offset;
-        usedBytes = position;
+        USED_BYTES.lazySet(this, position);
     }
 
     /** Writes the header of a preallocated file: from now on it holds frames. */
@@ -160,7 +165,7 @@ public final class StreamFile {
     }
 
     private boolean hasLargeBuffer() {
-        return bytes.bufferEnd() - usedBytes > BufferedFileIo.USUAL_BYTES_MAX;
+        return bytes.bufferEnd() - usedBytes > BufferSource.USUAL_BYTES_MAX;
     }
 
     /**
@@ -254,7 +259,7 @@ public final class StreamFile {
     public void appended(long firstOffset, int count, int end) {
         index.offer(firstOffset, usedBytes);
         endOffset = firstOffset + count;
-        usedBytes = end;
+        USED_BYTES.lazySet(this, end);
     }
 
     /**

@@ -1,13 +1,15 @@
 package io.walrus.wal.file;
 
 import io.walrus.wal.disk.MappedRegion;
+import io.walrus.wal.format.FileHeader;
+import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.TailHeader;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A small mapped file with a copy of one write buffer. It is never synced: it protects against the
- * end of the process, not of the machine. Used by one stream file's writer at a time.
+ * A small mapped file that holds one write buffer. It is never synced: it protects against the end
+ * of the process, not of the machine. Used by one stream file's writer at a time.
  */
 final class TailFile {
 
@@ -15,6 +17,8 @@ final class TailFile {
     private final ByteBuffer bytes;
     private final ByteBuffer view;
     private final CRC32C crc = new CRC32C();
+    private FileHeader owner;
+    private long firstOffset;
 
     TailFile(MappedRegion region) {
         this.region = region;
@@ -22,26 +26,36 @@ final class TailFile {
         view = bytes.duplicate();
     }
 
-    /** The size of the largest buffer that it can hold. */
-    int bufferBytesMax() {
-        return bytes.capacity() - TailHeader.BYTES;
+    boolean isEnlarged() {
+        return bytes.capacity() > BufferSource.ENLARGED_BYTES;
     }
 
     /** Assigns the tail file to a stream file; false if that has no header. */
     boolean isFor(ByteBuffer file) {
+        owner = FileHeader.read(file, 0);
         return TailHeader.writeFile(bytes, file);
     }
 
     /** Begins a new buffer; the previous one was flushed. */
-    void begin(int position, long firstOffset) {
-        TailHeader.write(bytes, view, crc, position, firstOffset);
+    WriteBuffer begin(int position, long offset, int bufferBytes) {
+        firstOffset = offset;
+        TailHeader.write(bytes, view, crc, position, offset);
+        return new WriteBuffer(
+                region, bytes.slice(TailHeader.BYTES, bufferBytes).order(bytes.order()), position);
     }
 
-    void add(ByteBuffer tail, int index, int length) {
-        bytes.put(TailHeader.BYTES + index, tail, index, length);
+    /**
+     * Whether the remaining bytes of the buffer are whole frames, and not those of an earlier use.
+     */
+    boolean holds(ByteBuffer frames) {
+        int from = FrameFormat.padded(frames.position());
+        int length = TailHeader.BYTES + FrameFormat.padded(frames.limit()) - from;
+        ByteBuffer part = bytes.slice(from, length).order(bytes.order());
+        long offset = FrameFormat.firstOffset(part, TailHeader.BYTES);
+        return offset >= firstOffset && new TailHeader(owner, 0, offset).end(part) == length;
     }
 
-    /** Clears the copy; its frames are in the stream file. */
+    /** Clears the buffer; its frames are in the stream file. */
     void clear() {
         TailHeader.clear(bytes);
     }

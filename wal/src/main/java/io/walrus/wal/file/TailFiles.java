@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The tail files of a log: created when a busy stream file needs one, reused, and deleted when the
@@ -20,11 +21,15 @@ public final class TailFiles {
 
     private static final int SLOTS_MAX = 1024;
 
+    /** Buffers are enlarged only while all that are in use take less than this. */
+    private static final int PLENTY_BYTES = 8 << 20;
+
     private final Disk disk;
     private final Path dir;
     private final Deque<TailFile> free = new ArrayDeque<>();
     private final List<Path> made = new ArrayList<>();
     private long bytesOnDisk;
+    private int usedBytes;
 
     public TailFiles(Disk disk, Path log) {
         this.disk = disk;
@@ -32,19 +37,31 @@ public final class TailFiles {
     }
 
     /**
-     * A free tail file for a buffer of that size; null if the limit is reached.
+     * A free tail file; null if the limit is reached.
      *
      * @throws IOException if the disk refuses another one; nothing is left of it
      */
-    synchronized TailFile acquire(int bufferBytes) throws IOException {
-        int wanted = Math.max(bufferBytes, BufferedFileIo.USUAL_BYTES_MAX);
-        for (TailFile slot : free) {
-            if (slot.bufferBytesMax() == wanted) {
-                free.remove(slot);
-                return slot;
-            }
+    synchronized @Nullable TailFile acquire(boolean prefersEnlarged) throws IOException {
+        boolean isEnlarged =
+                prefersEnlarged && usedBytes + BufferSource.ENLARGED_BYTES <= PLENTY_BYTES;
+        TailFile slot =
+                free.stream()
+                        .filter(one -> one.isEnlarged() == isEnlarged)
+                        .findFirst()
+                        .orElse(null);
+        if (slot != null) {
+            free.remove(slot);
+        } else if (made.size() < SLOTS_MAX) {
+            slot = make(TailHeader.BYTES + bufferBytes(isEnlarged));
+        } else {
+            return null;
         }
-        return made.size() == SLOTS_MAX ? null : make(TailHeader.BYTES + wanted);
+        usedBytes += bufferBytes(isEnlarged);
+        return slot;
+    }
+
+    private static int bufferBytes(boolean isEnlarged) {
+        return isEnlarged ? BufferSource.ENLARGED_BYTES : BufferSource.USUAL_BYTES_MAX;
     }
 
     private TailFile make(int fileBytes) throws IOException {
@@ -75,6 +92,7 @@ public final class TailFiles {
     }
 
     synchronized void release(TailFile slot) {
+        usedBytes -= bufferBytes(slot.isEnlarged());
         free.add(slot);
     }
 

@@ -1,5 +1,7 @@
 package io.walrus.wal.file;
 
+import io.walrus.wal.disk.MappedRegion;
+import io.walrus.wal.format.FrameFormat;
 import java.nio.ByteBuffer;
 
 /**
@@ -9,6 +11,7 @@ import java.nio.ByteBuffer;
  */
 final class WriteBuffer {
 
+    private final MappedRegion memory;
     private final ByteBuffer bytes;
     private final int base;
     private int filled;
@@ -18,12 +21,14 @@ final class WriteBuffer {
      * @param base position in the file of its first byte
      */
     WriteBuffer(ByteBuffer bytes, int base) {
-        this.bytes = bytes;
-        this.base = base;
+        this(new MappedRegion(bytes), bytes, base);
     }
 
-    ByteBuffer bytes() {
-        return bytes;
+    /** Creates a buffer in a part of a mapping. */
+    WriteBuffer(MappedRegion memory, ByteBuffer bytes, int base) {
+        this.memory = memory;
+        this.bytes = bytes;
+        this.base = base;
     }
 
     int base() {
@@ -39,11 +44,26 @@ final class WriteBuffer {
         return base <= position && length <= capacity() - (position - base);
     }
 
-    /** Records a complete frame and zeroes its padding. */
-    void filled(int end, int nextPosition) {
+    /**
+     * Zeroes the padding of a frame first, since a tail file is replayed as soon as it is whole.
+     */
+    ByteBuffer reserve(int position, int length) {
+        return bytes.putLong(FrameFormat.padded(position + length) - base - Long.BYTES, 0);
+    }
+
+    /** Records a complete frame. */
+    void filled(int end) {
         filled = end - base;
-        for (int at = filled; at < nextPosition - base; at++) {
-            bytes.put(at, (byte) 0);
+    }
+
+    /** Fills a reader's buffer from a position, unless the log has been closed meanwhile. */
+    void copyTo(ByteBuffer to, int position) {
+        if (memory.pin()) {
+            try {
+                to.put(0, bytes, position - base, to.capacity());
+            } finally {
+                memory.unpin();
+            }
         }
     }
 

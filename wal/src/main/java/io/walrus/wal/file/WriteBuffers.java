@@ -3,8 +3,8 @@ package io.walrus.wal.file;
 import java.io.IOException;
 
 /**
- * Decides which files have a write buffer, and where its frames are copied to: the journal under
- * {@code each()}, else a tail file for each busy file that is large enough.
+ * Decides which files have a write buffer, and what protects its frames: the journal under {@code
+ * each()}, else a tail file for each busy file that is large enough.
  */
 public final class WriteBuffers {
 
@@ -32,13 +32,13 @@ public final class WriteBuffers {
     }
 
     /**
-     * Write buffers whose frames are also in tail files.
+     * Write buffers that lie in tail files.
      *
      * @param fileBytes how big files of this log get
      */
-    public static WriteBuffers withTailFiles(
-            BufferMemory memory, TailFiles tailFiles, long fileBytes) {
-        return new WriteBuffers(memory, tailFiles, (int) Math.min(TAIL_FILE_FROM_BYTES, fileBytes));
+    public static WriteBuffers withTailFiles(TailFiles tailFiles, long fileBytes) {
+        return new WriteBuffers(
+                new BufferMemory(0), tailFiles, (int) Math.min(TAIL_FILE_FROM_BYTES, fileBytes));
     }
 
     /** Whether files of that size have a write buffer. */
@@ -51,19 +51,19 @@ public final class WriteBuffers {
         if (!isFor(fileBytes)) {
             return file;
         }
-        BufferCopy copy =
-                tailFiles == null ? BufferCopy.JOURNAL : new TailFileCopy(tailFiles, file);
-        return new BufferedFileIo(handle, file, fileBytes, memory, copy);
+        return tailFiles == null
+                ? new BufferedFileIo(handle, file, fileBytes, memory)
+                : new BufferedFileIo(handle, file, new TailBuffers(tailFiles, file, fileBytes));
     }
 
-    /** Every frame is in its file: deletes the copies. */
+    /** Every frame is in its file: deletes the tail files. */
     public void clear() throws IOException {
         if (tailFiles != null) {
             tailFiles.remove();
         }
     }
 
-    /** Unmaps the copies. Call this after all stream files are closed. */
+    /** Unmaps the tail files. Call this after all stream files are closed. */
     public void close() {
         if (tailFiles != null) {
             tailFiles.close();

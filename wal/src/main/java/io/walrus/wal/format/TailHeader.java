@@ -17,10 +17,10 @@ import java.util.zip.CRC32C;
  * whole, of that file, and starts with the offset that the one before ended at. Behind them is what
  * an earlier use left. The crc covers bytes 0 to 88.
  *
- * <p>When there is no journal, a tail file holds a copy of the frames that are still in a busy
- * file's write buffer. It is memory-mapped and never synced, so it survives a process crash but not
- * a power cut. When the log is next opened, the frames are written to their topic file and the tail
- * file is removed. It has room for 32 KiB or 256 KiB of frames, and recovery accepts any size.
+ * <p>When there is no journal, a tail file serves as a busy file's write buffer. It is
+ * memory-mapped and never synced, so it survives a process crash but not a power cut. When the log
+ * is next opened, the frames are written to their topic file and the tail file is removed. It has
+ * room for 32 KiB or 256 KiB of frames, and recovery accepts any size.
  *
  * @param file the header of the frames' file
  * @param position place of the first of them in it

@@ -5,7 +5,6 @@ import io.walrus.wal.Retention;
 import io.walrus.wal.WalObserver;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.Disk;
-import io.walrus.wal.file.BufferCopy;
 import io.walrus.wal.file.BufferMemory;
 import io.walrus.wal.file.BufferedFileIo;
 import io.walrus.wal.file.ChannelFileIo;
@@ -57,12 +56,7 @@ final class OneFileStreams {
         return withFile(
                 stream,
                 path,
-                new BufferedFileIo(
-                        handle,
-                        new MappedFileIo(disk, handle),
-                        64 << 10,
-                        room,
-                        BufferCopy.JOURNAL));
+                new BufferedFileIo(handle, new MappedFileIo(disk, handle), 64 << 10, room));
     }
 
     private static Stream withFile(Stream stream, Path path, FileIo bytes) {

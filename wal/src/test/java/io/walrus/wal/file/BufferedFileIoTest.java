@@ -58,7 +58,7 @@ final class BufferedFileIoTest {
         handle.fill(0, FILE_BYTES);
         disk.syncDirectory(PATH.getParent());
         mapped = new MappedFileIo(disk, handle);
-        bytes = new BufferedFileIo(handle, mapped, FILE_BYTES, room, BufferCopy.JOURNAL);
+        bytes = new BufferedFileIo(handle, mapped, FILE_BYTES, room);
     }
 
     /** Appends a frame of one letter; returns the memory that it was put into. */
@@ -103,13 +103,7 @@ final class BufferedFileIoTest {
                 new FileHandle(
                         disk, path, disk.create(path), new FileHandleCache(100, WalObserver.NONE));
         handle.fill(0, 1 << 20);
-        bytes =
-                new BufferedFileIo(
-                        handle,
-                        new MappedFileIo(disk, handle),
-                        1 << 20,
-                        memory,
-                        BufferCopy.JOURNAL);
+        bytes = new BufferedFileIo(handle, new MappedFileIo(disk, handle), 1 << 20, memory);
         String letters = "abc".repeat(100);
 
         for (char letter : letters.toCharArray()) {

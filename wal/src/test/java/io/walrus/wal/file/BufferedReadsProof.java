@@ -52,13 +52,7 @@ public final class BufferedReadsProof {
         var handle = new FileHandle(disk, PATH, disk.create(PATH), openFiles);
         handle.fill(0, FILE_BYTES);
         var mapped = new MappedFileIo(disk, handle);
-        bytes =
-                new BufferedFileIo(
-                        handle,
-                        mapped,
-                        FILE_BYTES,
-                        new BufferMemory(FRAME_BYTES),
-                        BufferCopy.JOURNAL);
+        bytes = new BufferedFileIo(handle, mapped, FILE_BYTES, new BufferMemory(FRAME_BYTES));
         append();
     }
 

@@ -1,0 +1,89 @@
+package io.walrus.wal.file;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Write buffers in the mapping of a tail file, for logs without a journal. */
+final class TailBuffers implements BufferSource {
+
+    /** Longer frames are faster in a buffer that stays in the processor's cache. */
+    private static final int SHORT_FRAME_BYTES_MAX = 256;
+
+    /** A buffer that fills this quickly is rewritten too often for the system to evict it. */
+    private static final long BUSY_NANOS = 1_000_000;
+
+    private final TailFiles tails;
+    private final UnbufferedFileIo file;
+    private final int fileBytes;
+    private @Nullable TailFile tail;
+    private long beganNanos;
+
+    /** After a refusal, only the stream's next file asks again. */
+    private boolean wasRefused;
+
+    TailBuffers(TailFiles tails, UnbufferedFileIo file, int fileBytes) {
+        this.tails = tails;
+        this.file = file;
+        this.fileBytes = fileBytes;
+    }
+
+    @Override
+    public @Nullable WriteBuffer next(int position, int frameBytes, FileIo.Ends ends) {
+        int usualBytes = BufferSource.usualBytesFor(fileBytes);
+        if (frameBytes > usualBytes || wasRefused) {
+            return null;
+        }
+        if (tail == null) {
+            tail =
+                    acquire(
+                            fileBytes >= ENLARGED_FROM_FILE_BYTES
+                                    && frameBytes <= SHORT_FRAME_BYTES_MAX);
+        }
+        if (tail == null) {
+            wasRefused = true;
+            return null;
+        }
+        beganNanos = System.nanoTime();
+        return tail.begin(
+                position, ends.nextOffset(), tail.isEnlarged() ? ENLARGED_BYTES : usualBytes);
+    }
+
+    /** Without a tail file, frames go through the file's mapping, which reports errors itself. */
+    private @Nullable TailFile acquire(boolean prefersEnlarged) {
+        try {
+            ByteBuffer header = file.header();
+            TailFile taken = tails.acquire(prefersEnlarged);
+            if (taken != null && !taken.isFor(header)) {
+                tails.release(taken);
+                return null;
+            }
+            return taken;
+        } catch (IOException refused) {
+            return null;
+        }
+    }
+
+    /**
+     * The system may evict a page of the tail file and read it again. Nothing syncs that file, so
+     * no call would report that the disk has lost the page in between.
+     */
+    @Override
+    public void requireIntact(WriteBuffer buffer, boolean isFull) throws IOException {
+        boolean isBusy = isFull && System.nanoTime() - beganNanos < BUSY_NANOS;
+        if (tail != null && !isBusy && !tail.holds(buffer.unwritten())) {
+            throw new IOException("the disk has damaged buffered entries in a tail file");
+        }
+    }
+
+    @Override
+    public void release(boolean isFlushed) {
+        if (tail != null) {
+            if (isFlushed) {
+                tail.clear();
+            }
+            tails.release(tail);
+            tail = null;
+        }
+    }
+}
