@@ -34,7 +34,7 @@
  * </ul>
  *
  * <p>Under {@code each()}, up to 16 appending threads spin while they wait for a fast sync, and the
- * syncing thread spins for up to 150 µs between appends. They yield to any other thread that needs
- * the processor. If CPU time matters more than latency, set {@code spin(Duration.ZERO)}.
+ * syncing thread spins for up to 150 µs between appends. They stop spinning while the processors
+ * are contended. If CPU time matters more than latency, set {@code spin(Duration.ZERO)}.
  */
 package io.walrus.wal;

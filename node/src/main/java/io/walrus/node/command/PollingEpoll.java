@@ -4,6 +4,7 @@ import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.vertx.core.impl.transports.EpollTransport;
 import io.vertx.core.transport.Transport;
+import io.walrus.wal.thread.SpinGate;
 
 /**
  * Vert.x's epoll transport with {@link BusyPoll} in each event loop. Vert.x has no option for that,
@@ -19,8 +20,7 @@ final class PollingEpoll extends EpollTransport implements Transport {
 
     @Override
     public IoHandlerFactory ioHandlerFactory() {
-        return EpollIoHandler.newFactory(
-                0, () -> new BusyPoll(limitNanos, System::nanoTime, Thread::yield));
+        return EpollIoHandler.newFactory(0, () -> new BusyPoll(limitNanos, new SpinGate()));
     }
 
     @Override

@@ -3,15 +3,17 @@ package io.walrus.node.command;
 import static io.netty.channel.SelectStrategy.SELECT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.wal.thread.SpinGate;
 import org.junit.jupiter.api.Test;
 
 /** An event loop polls only where that gains something. */
 class BusyPollTest {
     private static final long LIMIT = 100;
+    private static final long TIME_SLICE_NANOS = 3_000_000;
 
     private long now;
     private long yieldNanos = 10;
-    private BusyPoll poll = new BusyPoll(LIMIT, () -> now, () -> now += yieldNanos);
+    private BusyPoll poll = new BusyPoll(LIMIT, new SpinGate(() -> now, () -> now += yieldNanos));
 
     @Test
     void pollsUpToTheLimitAfterAShortPauseOnly() throws Exception {
@@ -24,18 +26,18 @@ class BusyPollTest {
     @Test
     void stopsPollingForAWhileIfAnotherThreadNeedsTheProcessor() throws Exception {
         pollsAfter(0);
-        yieldNanos = BusyPoll.CONTENDED_NANOS + 1;
+        yieldNanos = TIME_SLICE_NANOS;
         assertThat(pollsAfter(1)).isOne();
         yieldNanos = 10;
 
         assertThat(pollsAfter(1) + pollsAfter(1)).isZero();
-        pollsAfter(BusyPoll.BACK_OFF_NANOS);
+        pollsAfter(TIME_SLICE_NANOS);
         assertThat(pollsAfter(1)).isEqualTo(10);
     }
 
     @Test
     void withoutALimitItNeverPollsAndNeverSleepsOnTasks() throws Exception {
-        poll = new BusyPoll(0, () -> now, () -> now++);
+        poll = new BusyPoll(0, new SpinGate(() -> now, () -> now++));
 
         assertThat(pollsAfter(0) + pollsAfter(0)).isZero();
         assertThat(poll.calculateStrategy(() -> 3, true)).isEqualTo(3);

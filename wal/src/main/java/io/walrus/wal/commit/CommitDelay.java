@@ -1,5 +1,7 @@
 package io.walrus.wal.commit;
 
+import io.walrus.wal.stream.PendingCommit;
+import io.walrus.wal.thread.SpinGate;
 import java.time.Duration;
 
 /**
@@ -11,7 +13,7 @@ import java.time.Duration;
  *
  * <p>PostgreSQL ({@code commit_delay}) and MySQL ({@code binlog_group_commit_sync_delay}) have
  * settings for this; here it is derived from the last syncs and groups. Called by the committer
- * only, except for {@link #spinNanos} and {@link #yields}.
+ * only, except for {@link #spinFor}.
  */
 final class CommitDelay {
 
@@ -41,13 +43,7 @@ final class CommitDelay {
      */
     private static final long SHORT_PAUSE_NANOS = 150_000;
 
-    /**
-     * After so long a yield another thread wants the processor, and sleeping gets it back sooner.
-     */
-    private static final long CONTENDED_NANOS = 500_000;
-
-    private static final long BACK_OFF_NANOS = 100_000_000;
-
+    private final SpinGate gate;
     private final CommitQueue queue;
     private final long spinNanosMax;
     private long syncNanos;
@@ -57,14 +53,15 @@ final class CommitDelay {
     private int skipped;
     private int toSkip;
     private boolean wasPauseShort;
-    private long backOffEndNanos = System.nanoTime();
+    private volatile int appenders;
     private volatile long spinNanos;
     private volatile int yields;
 
     /**
      * @param spin the longest that a thread may stay awake
      */
-    CommitDelay(CommitQueue queue, Duration spin) {
+    CommitDelay(CommitQueue queue, Duration spin, SpinGate gate) {
+        this.gate = gate;
         this.queue = queue;
         this.spinNanosMax = spin.toNanos();
     }
@@ -79,6 +76,7 @@ final class CommitDelay {
         syncNanos += (nanos - syncNanos) / 8;
         waitingBefore = queue.depth();
         expected = waitingBefore + threads;
+        appenders = expected;
         boolean fast = 2 * syncNanos <= spinNanosMax;
         boolean few = SPINNING_THREADS_MIN <= expected && expected <= THREADS_MAX;
         boolean many = spinNanosMax > 0 && expected > THREADS_MAX;
@@ -107,23 +105,28 @@ final class CommitDelay {
      * short.
      */
     void awaitFirst(long nanos) {
-        long began = System.nanoTime();
+        long began = gate.nanoTime();
         long awakeNanos = Math.min(spinNanosMax, SHORT_PAUSE_NANOS);
-        if (wasPauseShort && began - backOffEndNanos >= 0) {
-            spin(began, awakeNanos);
+        long now = began;
+        while (wasPauseShort
+                && queue.depth() == 0
+                && now - began < awakeNanos
+                && gate.isOpen(now)) {
+            now = gate.giveWay(now, appenders);
         }
         queue.sleep(nanos);
-        wasPauseShort = System.nanoTime() - began < awakeNanos;
+        wasPauseShort = gate.nanoTime() - began < awakeNanos;
     }
 
-    private void spin(long began, long nanos) {
+    /** Keeps an appender awake while its commit is likely to be settled soon. Any thread. */
+    void spinFor(PendingCommit pending) {
+        long nanos = spinNanos();
+        int turns = yields();
+        long began = gate.nanoTime();
         long now = began;
-        while (queue.depth() == 0 && now - began < nanos) {
-            Thread.yield();
-            now = System.nanoTime();
-        }
-        if (now - began > CONTENDED_NANOS) {
-            backOffEndNanos = now + BACK_OFF_NANOS;
+        while (!pending.isSettled() && (now - began < nanos || turns > 0) && gate.isOpen(now)) {
+            now = gate.giveWay(now, appenders);
+            turns--;
         }
     }
 

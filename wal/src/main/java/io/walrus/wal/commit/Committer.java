@@ -10,6 +10,7 @@ import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.thread.EngineLoop;
 import io.walrus.wal.thread.EngineRuntime;
+import io.walrus.wal.thread.SpinGate;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -68,7 +69,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
         this.syncer = syncer;
         this.completion = new CommitCompletion(health, completer::completeSoon);
         this.maintenance = maintenance;
-        this.delay = new CommitDelay(queue, spin);
+        this.delay = new CommitDelay(queue, spin, new SpinGate());
         this.runtime = runtime;
         this.loop = runtime.loop("committer", this);
     }
@@ -89,8 +90,6 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
 
     @Override
     public void submit(PendingCommit pending) {
-        pending.spinNanos = delay.spinNanos();
-        pending.yields = delay.yields();
         queue.put(pending);
         loop.reschedule();
     }
@@ -98,6 +97,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     @Override
     public void await(PendingCommit pending) {
         loop.beforeWait();
+        delay.spinFor(pending);
         pending.await();
     }
 

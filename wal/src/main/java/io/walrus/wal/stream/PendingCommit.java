@@ -43,12 +43,6 @@ public final class PendingCommit {
 
     public long cursorValue;
 
-    /** How long the waiting thread spins before it sleeps. */
-    public long spinNanos;
-
-    /** How often the waiting thread yields before it sleeps. */
-    public int yields;
-
     /** The future's result. */
     public long result;
 
@@ -85,6 +79,10 @@ public final class PendingCommit {
         return waiter != null;
     }
 
+    public boolean isSettled() {
+        return settled;
+    }
+
     /** Records the result, null for success, and wakes the waiting thread. */
     public void settle(WalException failed) {
         failure = failed;
@@ -105,29 +103,12 @@ public final class PendingCommit {
 
     /** Waits for the result. An interrupt does not end the wait and is restored. */
     public void await() {
-        if (!spin() && !yieldTurns()) {
+        if (!settled) {
             sleep();
         }
         if (failure != null) {
             throw failure;
         }
-    }
-
-    private boolean spin() {
-        if (spinNanos > 0) {
-            long started = System.nanoTime();
-            while (!settled && System.nanoTime() - started < spinNanos) {
-                Thread.yield();
-            }
-        }
-        return settled;
-    }
-
-    private boolean yieldTurns() {
-        for (int turn = 0; turn < yields && !settled; turn++) {
-            Thread.yield();
-        }
-        return settled;
     }
 
     private void sleep() {

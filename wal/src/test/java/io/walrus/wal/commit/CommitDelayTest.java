@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.stream.PendingCommit;
+import io.walrus.wal.thread.SpinGate;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +18,30 @@ class CommitDelayTest {
     private static final long LONG_NANOS = 600_000_000_000L;
 
     private final CommitQueue queue = new CommitQueue();
-    private final CommitDelay delay = new CommitDelay(queue, Duration.ofMillis(1));
+    private long now;
+    private long yieldNanos = 10_000;
+    private final SpinGate gate = new SpinGate(() -> now, () -> now += yieldNanos);
+    private final CommitDelay delay = new CommitDelay(queue, Duration.ofMillis(1), gate);
+
+    @Test
+    void neitherAppendersNorTheCommitterYieldOnABusyMachine() {
+        var pending = PendingCommit.sync(null);
+        synced(100_000, 4);
+        assertThat(yieldsOf(() -> delay.spinFor(pending))).isEqualTo(20);
+        synced(100_000, 40);
+        assertThat(yieldsOf(() -> delay.spinFor(pending))).isEqualTo(2);
+        delay.awaitFirst(0);
+        assertThat(yieldsOf(() -> delay.awaitFirst(0))).isEqualTo(15);
+
+        yieldNanos = 4_000_000;
+        assertThat(yieldsOf(() -> delay.spinFor(pending))).isOne();
+
+        assertThat(yieldsOf(() -> delay.spinFor(pending))).isZero();
+        synced(100_000, 4);
+        assertThat(yieldsOf(() -> delay.spinFor(pending))).isZero();
+        delay.awaitFirst(0);
+        assertThat(yieldsOf(() -> delay.awaitFirst(0))).isZero();
+    }
 
     @Test
     void waitsForThoseItLetGoAndThoseWhoWaitAlready() {
@@ -96,7 +120,7 @@ class CommitDelayTest {
 
     @Test
     void nobodyStaysAwakeIfThatIsNotWanted() {
-        var asleep = new CommitDelay(queue, Duration.ZERO);
+        var asleep = new CommitDelay(queue, Duration.ZERO, gate);
         for (int n = 0; n < 200; n++) {
             asleep.synced(100_000, 4);
         }
@@ -132,6 +156,12 @@ class CommitDelayTest {
         queue.wake();
         await().until(() -> !thread.isAlive());
         assertThat(gathered).hasValue(1);
+    }
+
+    private long yieldsOf(Runnable wait) {
+        long before = now;
+        wait.run();
+        return (now - before) / yieldNanos;
     }
 
     private static void awaitSleep(Thread thread) {
