@@ -14,6 +14,10 @@ final class SequenceNumbers {
     private long producer = drawn();
     private long nextSequence;
     private int storedCount;
+
+    /** The appends that the previous producer id stored, or 0 if it lost a reply. */
+    private int earlierCount;
+
     private long refusedSequence = Long.MAX_VALUE;
 
     private static long drawn() {
@@ -21,7 +25,12 @@ final class SequenceNumbers {
     }
 
     /** Starts with a new producer id, since no server expects the failed numbers any more. */
-    void restart() {
+    void restart(boolean hasLostReplies) {
+        if (hasLostReplies) {
+            earlierCount = 0;
+        } else if (storedCount > 0) {
+            earlierCount = storedCount;
+        }
         producer = drawn();
         nextSequence = 0;
         storedCount = 0;
@@ -30,10 +39,11 @@ final class SequenceNumbers {
 
     /**
      * How many may be in flight: one at first, twice as many with each round trip. So few have to
-     * be looked for when a connection that loses replies loses the next ones too.
+     * be looked for when a connection that loses replies loses the next ones too. After a rollover,
+     * it returns to the earlier number in one round trip.
      */
     int inFlightMax() {
-        return 1 + storedCount;
+        return storedCount == 0 ? 1 : 1 + Math.max(storedCount, earlierCount);
     }
 
     void stored(PendingAppend.Numbers append) {

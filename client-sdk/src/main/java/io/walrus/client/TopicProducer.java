@@ -159,7 +159,7 @@ final class TopicProducer {
         appends.waitingWithUnknownOutcome().stream()
                 .filter(append -> numbers.isBehindRefused(append.sent()))
                 .forEach(PendingAppend::notStored);
-        numbers.restart();
+        numbers.restart(!appends.waitingWithUnknownOutcome().isEmpty());
         failedRounds++;
         if (failedRounds == 1) {
             findOpenSegment();
