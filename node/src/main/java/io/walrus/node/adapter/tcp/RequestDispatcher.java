@@ -15,6 +15,7 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Stages;
+import io.walrus.node.task.WriteCork;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Refusal;
@@ -222,6 +223,18 @@ final class RequestDispatcher {
                     (reply, index) -> deliver(index, reply, settle, afterwards));
             return;
         }
+        if (batch.group == Verb.Group.WORK && requests.size() > 1) {
+            WriteCork.during(() -> askAll(requests, isWanted, settle, afterwards));
+        } else {
+            askAll(requests, isWanted, settle, afterwards);
+        }
+    }
+
+    private void askAll(
+            List<Request> requests,
+            Predicate<Command> isWanted,
+            Settle settle,
+            Runnable afterwards) {
         for (int i = 0; i < requests.size(); i++) {
             int index = i;
             ask(requests.get(i), isWanted, reply -> deliver(index, reply, settle, afterwards));

@@ -9,6 +9,7 @@ import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.WriteCork;
 import io.walrus.protocol.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -97,10 +98,10 @@ public final class StateLog {
         return stored;
     }
 
-    /** Writes the queued records, at once or after the write in progress. */
+    /** Writes the queued records, after the write in progress and any {@link WriteCork}. */
     public void flush() {
         if (hasWaiting()) {
-            writing.request();
+            WriteCork.request(writing);
         }
     }
 
