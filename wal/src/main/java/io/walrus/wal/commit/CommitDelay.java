@@ -3,6 +3,7 @@ package io.walrus.wal.commit;
 import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.thread.SpinGate;
 import java.time.Duration;
+import java.util.function.LongConsumer;
 
 /**
  * Delays a group commit so that more appends share its sync. A few threads that append in a loop
@@ -10,6 +11,9 @@ import java.time.Duration;
  * as for one. Without a delay they split into two groups, each waiting for the sync of the other.
  * The delay is shorter than a sync, and there is none if the threads did not come back before, or
  * if there are so many that waking them takes as long.
+ *
+ * <p>On a slow disk, it also waits for the rest of a burst, such as a request for many partitions.
+ * Otherwise, the first append would get a sync of its own, and the request would wait for two.
  *
  * <p>PostgreSQL ({@code commit_delay}) and MySQL ({@code binlog_group_commit_sync_delay}) have
  * settings for this; here it is derived from the last syncs and groups. Called by the committer
@@ -43,6 +47,14 @@ final class CommitDelay {
      */
     private static final long SHORT_PAUSE_NANOS = 150_000;
 
+    /** The system cannot sleep for a small enough fraction of a faster sync. */
+    private static final long BURST_SYNC_NANOS_MIN = 1_000_000;
+
+    /** A burst has ended once nothing has arrived for this fraction of a sync. */
+    private static final int BURST_GAPS_PER_SYNC = 32;
+
+    private static final int BURST_GAPS_MAX = 8;
+
     private final SpinGate gate;
     private final CommitQueue queue;
     private final long spinNanosMax;
@@ -53,6 +65,10 @@ final class CommitDelay {
     private int skipped;
     private int toSkip;
     private boolean wasPauseShort;
+
+    /** Whether commits have overlapped since the committer last woke up. */
+    private boolean expectsBurst;
+
     private volatile int appenders;
     private volatile long spinNanos;
     private volatile int yields;
@@ -75,6 +91,7 @@ final class CommitDelay {
     void synced(long nanos, int threads) {
         syncNanos += (nanos - syncNanos) / 8;
         waitingBefore = queue.depth();
+        expectsBurst |= waitingBefore > 0;
         expected = waitingBefore + threads;
         appenders = expected;
         boolean fast = 2 * syncNanos <= spinNanosMax;
@@ -116,6 +133,23 @@ final class CommitDelay {
         }
         queue.sleep(nanos);
         wasPauseShort = gate.nanoTime() - began < awakeNanos;
+        if (queue.depth() > 0) {
+            awaitBurst(gapNanos -> queue.gather(Integer.MAX_VALUE, gapNanos));
+        }
+    }
+
+    /** Pauses while the queue grows, for up to a quarter of a sync. A lone appender never waits. */
+    void awaitBurst(LongConsumer pause) {
+        if (expectsBurst && syncNanos >= BURST_SYNC_NANOS_MIN) {
+            long gapNanos = Math.min(syncNanos / BURST_GAPS_PER_SYNC, WAIT_NANOS_MAX);
+            long deadline = gate.nanoTime() + BURST_GAPS_MAX * gapNanos;
+            int before;
+            do {
+                before = queue.depth();
+                pause.accept(gapNanos);
+            } while (queue.depth() > before && gate.nanoTime() - deadline < 0);
+        }
+        expectsBurst = queue.depth() > 1;
     }
 
     /** Keeps an appender awake while its commit is likely to be settled soon. Any thread. */

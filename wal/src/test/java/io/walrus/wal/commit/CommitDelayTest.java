@@ -63,6 +63,21 @@ class CommitDelayTest {
     }
 
     @Test
+    void slowSyncWaitsForTheRestOfABurstButNotForALoneAppender() {
+        synced(2_000_000, 0);
+        assertThat(pausesFor(1)).isZero();
+        put(1);
+        synced(2_000_000, 0);
+        assertThat(pausesFor(4)).isEqualTo(4);
+        assertThat(pausesFor(1_000)).as("a quarter of a sync").isEqualTo(5);
+        assertThat(pausesFor(1)).isOne();
+        assertThat(pausesFor(1)).isZero();
+        put(1);
+        synced(100_000, 0);
+        assertThat(pausesFor(4)).as("a fast disk").isZero();
+    }
+
+    @Test
     void fastSyncIsNotWaitedBefore() {
         synced(5_000, 4);
         assertThat(delay.goal()).isZero();
@@ -156,6 +171,19 @@ class CommitDelayTest {
         queue.wake();
         await().until(() -> !thread.isAlive());
         assertThat(gathered).hasValue(1);
+    }
+
+    /** Lets a burst arrive at an empty queue, with one commit in each pause. */
+    private long pausesFor(int burst) {
+        queue.takeAll();
+        put(1);
+        long before = now;
+        delay.awaitBurst(
+                nanos -> {
+                    now += 100_000;
+                    put(queue.depth() < burst ? 1 : 0);
+                });
+        return (now - before) / 100_000;
     }
 
     private long yieldsOf(Runnable wait) {
