@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.zip.DataFormatException;
 
 /** The compression of a {@link WholeBatch}, with Kafka's numbers and framing. Thread-safe. */
@@ -68,10 +69,16 @@ public enum BatchCodec {
      * @throws IllegalArgumentException unless the result has exactly this length
      */
     public ByteBuffer decompress(ByteBuffer compressed, int plainBytes) {
+        return decompress(compressed, plainBytes, byte[]::new);
+    }
+
+    /** Like the method above, to the start of an array of at least the requested length. */
+    public ByteBuffer decompress(
+            ByteBuffer compressed, int plainBytes, IntFunction<byte[]> arrays) {
         ByteBuffer plain =
                 this == NONE
                         ? compressed.slice()
-                        : decompressInto(compressed, new byte[plainBytes]);
+                        : decompressInto(compressed, arrays.apply(plainBytes));
         if (plain.remaining() != plainBytes) {
             throw WholeBatch.malformed(
                     "expected %d bytes, found %d".formatted(plainBytes, plain.remaining()));

@@ -128,6 +128,11 @@ public final class KafkaRecordReader {
         copy(valueAt, valueLength, out);
     }
 
+    /** Writes only the value. */
+    void copyValue(ByteBuffer out) {
+        copy(valueAt, valueLength, out);
+    }
+
     /** Returns a length if that many bytes remain. */
     public static int checked(int length, int remaining) {
         if (length < 0 || length > remaining) {

@@ -179,7 +179,7 @@ public final class KafkaRecordWriter {
         }
     }
 
-    private static void putNumber(long number, ByteBuffer out) {
+    static void putNumber(long number, ByteBuffer out) {
         long rest = zigzag(number);
         for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
             out.put((byte) (rest | 0x80));

@@ -40,7 +40,13 @@ public record WholeBatch(
          * A Kafka record batch of version 2 that belongs to no producer or transaction. Any
          * consumer with its codec can read it, once its base offset and leader epoch are set.
          */
-        KAFKA;
+        KAFKA,
+
+        /**
+         * A block of a sealed segment, which cannot be appended. Its entries have their own append
+         * times, and may have holes between them. See {@link SealedBatch}.
+         */
+        SEALED;
 
         private static final List<Form> BY_CODE = List.of(values());
     }
@@ -122,17 +128,17 @@ public record WholeBatch(
 
     /** The number of offsets from its first entry to its last, including any holes. */
     public int offsetCount() {
-        return count;
+        return form == Form.SEALED ? SealedBatch.offsetCountOf(this) : count;
     }
 
     /** Whether Kafka's consumers can be sent {@link #kafkaBatch} in place of the entries. */
     public boolean hasKafkaBatch() {
-        return form == Form.KAFKA;
+        return form == Form.KAFKA || (form == Form.SEALED && SealedBatch.suitsKafka(this));
     }
 
     /** The Kafka record batch, if it has one. */
     public ByteBuffer kafkaBatch() {
-        return data.slice();
+        return form == Form.SEALED ? SealedBatch.kafkaBatchOf(this) : data.slice();
     }
 
     /**
@@ -142,6 +148,10 @@ public record WholeBatch(
      * @param roomBytes how many unused bytes each payload has before its position
      */
     public void expand(long appendedMillis, int roomBytes, Visitor visitor) {
+        if (form == Form.SEALED) {
+            SealedBatch.expand(this, roomBytes, visitor);
+            return;
+        }
         List<ByteBuffer> payloads = payloads(roomBytes);
         for (int i = 0; i < count; i++) {
             visitor.visit(i, appendedMillis, form != Form.ENTRIES, payloads.get(i));
@@ -150,6 +160,11 @@ public record WholeBatch(
 
     /** Like {@link #expand}, for only the plain entries or encoded records. */
     public List<ByteBuffer> payloads(int roomBytes) {
+        if (form == Form.SEALED) {
+            var payloads = new ArrayList<ByteBuffer>();
+            expand(0, roomBytes, (delta, millis, isRecord, payload) -> payloads.add(payload));
+            return payloads;
+        }
         if (form == Form.KAFKA) {
             return KafkaBatch.payloads(this, roomBytes);
         }

@@ -55,9 +55,11 @@ public sealed interface GenerationCommand extends Command.OnRecords {
      * reply is {@code OK <segment> <total> <count> <entries>}, where the total is the number of
      * blocks in the copy, including those of its index.
      *
+     * @param generation 0 for a segment that is compressed but not compacted. Its blocks differ
+     *     between replicas
      * @param block the number of the first block, from 0
-     * @param codec {@link #ZSTD} if the sender can read zstd; with any other value, it gets
-     *     deflated blocks
+     * @param codec {@link #ZSTD} if the sender can read zstd; with any other value, it gets blocks
+     *     of format 1 deflated
      */
     record Blocks(String topic, int segment, long generation, long block, int codec)
             implements GenerationCommand {
@@ -71,7 +73,9 @@ public sealed interface GenerationCommand extends Command.OnRecords {
         public Blocks {
             TopicName.check(topic);
             Range.segment(segment);
-            Range.generation(generation);
+            if (generation != 0) {
+                Range.generation(generation);
+            }
             Range.offset(block);
         }
     }

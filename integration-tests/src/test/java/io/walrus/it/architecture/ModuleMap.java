@@ -82,7 +82,7 @@ final class ModuleMap {
             node.storage.format     : internal metadata metadata.lease node.task protocol wal
             node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal
             node.storage.producer   : internal metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
-            node.storage.packed     : internal metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
+            node.storage.packed     : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.producer node.task protocol wal
             node.storage.copy       : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.write      : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.read       : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.write protocol wal

@@ -7,10 +7,14 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackReport;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** When the nodes compress a sealed segment, with the settings that they have in production. */
 final class ScriptedCompressionTest {
@@ -87,6 +91,39 @@ final class ScriptedCompressionTest {
 
                     assertThat(time.runUntil(() -> isPacked(script, damaged), 30_000)).isTrue();
                     assertThat(script.read(damaged)).isEqualTo(EVENTS);
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RAW,false", "RAW,true", "BLOCKS,false"})
+    void replicaIsCopiedAsBlocksOrElseAsEntries(Verb refused, boolean isFormat1) {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS - (isFormat1 ? 1 : 0));
+                    fillSegment(script);
+                    time.runFor(2_000);
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    script.cluster.machines.forEach(
+                            one ->
+                                    one.running()
+                                            .orElseThrow()
+                                            .refusePeers(refused, ErrorCode.STORAGE_FAILED));
+                    Machine damaged = script.cluster.machines.get(1);
+                    var replicas = damaged.running().orElseThrow().store().replicas();
+                    var unused = replicas.drop(first(script));
+                    assertThat(time.runUntil(() -> !isPacked(script, damaged), 1_000)).isTrue();
+
+                    assertThat(script.read(damaged)).isEqualTo(EVENTS);
+                    assertThat(time.runUntil(() -> isPacked(script, damaged), 30_000)).isTrue();
+                    time.runFor(2_000);
+
+                    assertThat(report(damaged).segments()).isEqualTo(refused == Verb.RAW ? 1 : 2);
+                    assertThat(replicas.damaged()).isEmpty();
+                    assertThat(script.read(damaged)).isEqualTo(EVENTS);
+                    script.cluster.machines.forEach(
+                            one -> one.running().orElseThrow().servePeers(refused));
                 });
     }
 

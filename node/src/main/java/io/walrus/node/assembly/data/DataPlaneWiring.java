@@ -256,6 +256,7 @@ public final class DataPlaneWiring {
                         survey::disks,
                         scheduler,
                         balance);
+        store.packed().featureLevel(() -> metadata.view().featureLevel());
         store.packed().chargeTo(memory.budget(NodeMemory.Use.READ_AHEAD));
         var load = new AppendLoad(scheduler, store::appendedBytes);
         this.packer =

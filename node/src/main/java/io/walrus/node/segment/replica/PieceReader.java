@@ -1,13 +1,17 @@
 package io.walrus.node.segment.replica;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicKind;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.StoredBlock;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
@@ -22,7 +26,8 @@ import java.util.stream.Stream;
  * Reads a segment that takes no more entries piece by piece, to copy it or to check its replicas. A
  * piece holds entries for generation 0, and blocks for a compacted generation. Each generation has
  * one writer, so any replica that can read a piece has the right bytes, and one read may take them
- * from several. Any thread; nothing blocks.
+ * from several. The blocks of generation 0 are an exception, because each replica packs its own.
+ * Any thread; nothing blocks.
  */
 final class PieceReader {
 
@@ -57,6 +62,11 @@ final class PieceReader {
         }
     }
 
+    /** Asks a node for the piece at an offset or a block number. */
+    private interface Request {
+        CompletionStage<Piece> send(int node, long first);
+    }
+
     private final SegmentStore store;
     private final ReplicaLinks links;
 
@@ -82,7 +92,55 @@ final class PieceReader {
         if (segment.generation() == 0 && first >= count) {
             return CompletableFuture.completedStage(null);
         }
-        return firstOf(nodes, node -> piece(segment, first, count, node))
+        return read(first, nodes, (node, at) -> piece(segment, at, count, node), pace, sink);
+    }
+
+    /** Whether it is worth asking a node for the blocks of a segment that was not compacted. */
+    boolean mayBePacked(StoredSegment segment, long count, int node) {
+        return segment.generation() == 0
+                && count > 0
+                && links.view().featureLevel() >= FeatureLevel.SAFEGUARDS
+                && !TopicKind.of(segment.topic().name()).isInternal()
+                && (node == links.self() ? store.packed().isPacked(segment) : !links.isSilent(node))
+                && links.known(segment)
+                        .filter(known -> known.count().orElse(-1) == count)
+                        .filter(known -> bytesOf(known) >= store.packOptions().segmentBytesMin())
+                        .isPresent();
+    }
+
+    /** Passes all blocks of one node's copy to a sink, and fails if that copy is not packed. */
+    CompletionStage<Void> readBlocks(
+            StoredSegment segment,
+            long count,
+            int source,
+            Pace pace,
+            Function<Piece, CompletionStage<Long>> sink) {
+        return read(
+                0,
+                List.of(source),
+                (node, at) -> blocks(segment, at, node),
+                pace,
+                piece -> sink.apply(requireCount(piece, count)));
+    }
+
+    private static Piece requireCount(Piece blocks, long count) {
+        if (blocks.first() == 0) {
+            long found =
+                    StoredBlock.copyOf(Payloads.viewOf(blocks.parts().get(0), 0)).countInHeader();
+            if (found != count) {
+                throw notNow("expected blocks with %d entries, found %d".formatted(count, found));
+            }
+        }
+        return blocks;
+    }
+
+    private static CompletionStage<Void> read(
+            long first,
+            List<Integer> nodes,
+            Request request,
+            Pace pace,
+            Function<Piece, CompletionStage<Long>> sink) {
+        return firstOf(nodes, node -> request.send(node, first))
                 .thenCompose(
                         found -> {
                             Piece piece = found.result();
@@ -94,10 +152,9 @@ final class PieceReader {
                                                     next >= piece.total()
                                                             ? CompletableFuture.completedStage(null)
                                                             : read(
-                                                                    segment,
                                                                     next,
-                                                                    count,
                                                                     found.firstAmong(nodes),
+                                                                    request,
                                                                     pace,
                                                                     sink));
                         });
@@ -105,13 +162,13 @@ final class PieceReader {
 
     /** Completes when each piece of a segment was read by one of those nodes. */
     CompletionStage<Void> check(StoredSegment segment, long count, List<Integer> nodes, Pace pace) {
-        return read(
-                segment,
-                0,
-                count,
-                nodes,
-                pace,
-                piece -> CompletableFuture.completedStage(piece.next()));
+        Function<Piece, CompletionStage<Long>> skip =
+                piece -> CompletableFuture.completedStage(piece.next());
+        if (nodes.isEmpty() || !mayBePacked(segment, count, nodes.get(0))) {
+            return read(segment, 0, count, nodes, pace, skip);
+        }
+        return readBlocks(segment, count, nodes.get(0), pace, skip)
+                .exceptionallyCompose(failure -> read(segment, 0, count, nodes, pace, skip));
     }
 
     /** Completes with the first of those nodes that has read all of a segment. */
@@ -131,19 +188,25 @@ final class PieceReader {
     }
 
     private CompletionStage<Piece> piece(StoredSegment segment, long first, long count, int node) {
-        boolean isBlocks = segment.generation() > 0;
-        CompletionStage<ReplicaRequests.Chunk> answer =
-                isBlocks
-                        ? links.blocks(node, segment, first, store.packed().hasZstd())
-                        : raw(node, segment, first);
-        return answer.thenApply(
-                chunk -> {
-                    if (!chunk.items().isEmpty()) {
-                        return new Piece(first, chunk.items(), isBlocks ? chunk.end() : count);
-                    }
-                    throw notNow(
-                            "node %d does not have entry %d of %s".formatted(node, first, segment));
-                });
+        return segment.generation() > 0
+                ? blocks(segment, first, node)
+                : raw(node, segment, first)
+                        .thenApply(chunk -> new Piece(first, chunk.items(), count))
+                        .thenApply(piece -> requireParts(piece, segment, node));
+    }
+
+    private CompletionStage<Piece> blocks(StoredSegment segment, long first, int node) {
+        return links.blocks(node, segment, first, store.packed().hasZstd())
+                .thenApply(chunk -> new Piece(first, chunk.items(), chunk.end()))
+                .thenApply(piece -> requireParts(piece, segment, node));
+    }
+
+    private static Piece requireParts(Piece piece, StoredSegment segment, int node) {
+        if (piece.parts().isEmpty()) {
+            throw notNow(
+                    "node %d does not have entry %d of %s".formatted(node, piece.first(), segment));
+        }
+        return piece;
     }
 
     private CompletionStage<ReplicaRequests.Chunk> raw(

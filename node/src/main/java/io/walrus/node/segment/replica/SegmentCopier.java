@@ -11,6 +11,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
@@ -21,13 +22,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Copies segments that take no more entries from other nodes to this one, and seals them.
- * Generation 0 arrives as entries, and an interrupted copy resumes. A compacted generation arrives
- * as blocks, and an interrupted copy is deleted. Any thread; nothing blocks.
+ * Copies segments that take no more entries from other nodes to this one, and seals them. A packed
+ * segment arrives as blocks, and an interrupted copy is deleted. Any other arrives as entries, and
+ * an interrupted copy resumes. Any thread; nothing blocks.
  */
 final class SegmentCopier {
 
@@ -105,8 +107,8 @@ final class SegmentCopier {
         }
         CompletionStage<Void> copied =
                 segment.generation() == 0
-                        ? copyEntries(segment, mine, from, pace, mayReplace)
-                        : copyBlocks(segment, mine, from, pace, mayReplace);
+                        ? copyUncompacted(segment, mine, from, pace, mayReplace)
+                        : copyCompacted(segment, mine, from, pace, mayReplace);
         copied.exceptionallyCompose(failure -> cleanUp(segment, failure))
                 .whenComplete(
                         (done, failure) -> {
@@ -164,7 +166,7 @@ final class SegmentCopier {
         return copy == null ? 0 : copy.here().get();
     }
 
-    private CompletionStage<Void> copyEntries(
+    private CompletionStage<Void> copyUncompacted(
             StoredSegment segment, Copying copy, int from, Pace pace, boolean mayReplace) {
         long count = copy.count();
         return store.writers()
@@ -174,12 +176,33 @@ final class SegmentCopier {
                                 mayReplace
                                         ? keepIfWhole(segment, has, count, pace)
                                         : keep(segment, has, count, from))
+                .thenCompose(
+                        has ->
+                                has == 0 && pieces.mayBePacked(segment, count, from)
+                                        ? tryBlocks(segment, copy, from, pace)
+                                        : CompletableFuture.completedStage(has))
                 .thenCompose(has -> fetch(segment, copy, has, from, pace))
                 .thenCompose(fetched -> store.replicas().seal(segment, count));
     }
 
+    /**
+     * Completes with the number of entries that are here afterwards. Each replica packs generation
+     * 0 in its own way, so all blocks come from one node. If that fails, the copy continues with
+     * entries, which any replica can supply.
+     */
+    private CompletionStage<Long> tryBlocks(
+            StoredSegment segment, Copying copy, int from, Pace pace) {
+        PackedSegments packed = store.packed();
+        Function<Piece, CompletionStage<Long>> sink = piece -> append(segment, copy, piece, true);
+        return packed.abortCopy(segment)
+                .thenCompose(clean -> pieces.readBlocks(segment, copy.count(), from, pace, sink))
+                .thenCompose(fetched -> packed.finishCopy(segment))
+                .exceptionallyCompose(failure -> packed.abortCopy(segment))
+                .thenApply(ended -> store.replicas().count(segment));
+    }
+
     /** A sealed generation was verified when it was sealed, but may have been damaged since. */
-    private CompletionStage<Void> copyBlocks(
+    private CompletionStage<Void> copyCompacted(
             StoredSegment segment, Copying copy, int from, Pace pace, boolean mayReplace) {
         ReplicaStore here = store.replicas();
         CompletionStage<Long> kept;
@@ -292,24 +315,25 @@ final class SegmentCopier {
                 copy.count(),
                 sources(segment, from),
                 pace,
-                piece ->
-                        append(segment, piece)
-                                .thenApply(
-                                        next -> {
-                                            // Blocks count for their share of the offsets.
-                                            double share = (double) next / piece.total();
-                                            copy.here().set(Math.round(share * copy.count()));
-                                            return next;
-                                        }));
+                piece -> append(segment, copy, piece, segment.generation() > 0));
     }
 
-    private CompletionStage<Long> append(StoredSegment segment, Piece piece) {
+    private CompletionStage<Long> append(
+            StoredSegment segment, Copying copy, Piece piece, boolean isBlocks) {
         if (links.isObsolete(segment)) {
             throw Reason.CHANGED.refusal(segment + " was removed or replaced during its copy");
         }
-        return segment.generation() == 0
-                ? append(segment, piece.first(), piece.total(), piece.parts())
-                : store.packed().appendBlocks(segment, piece.first(), piece.parts());
+        CompletionStage<Long> stored =
+                isBlocks
+                        ? store.packed().appendBlocks(segment, piece.first(), piece.parts())
+                        : append(segment, piece.first(), piece.total(), piece.parts());
+        return stored.thenApply(
+                next -> {
+                    // Blocks count for their share of the offsets.
+                    double share = (double) next / piece.total();
+                    copy.here().set(Math.round(share * copy.count()));
+                    return next;
+                });
     }
 
     private CompletionStage<Long> append(

@@ -3,14 +3,17 @@ package io.walrus.node.storage.copy;
 import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
 import io.walrus.node.storage.engine.SegmentStateException;
+import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.PackedWriter;
 import io.walrus.node.storage.packed.StoredLog;
+import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.task.Reservation;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +56,14 @@ public final class PackJob {
     private long entryBytes;
     private long logicalBytes;
 
+    /** The disk space of the original, which is less if its producers have compressed it. */
+    private long occupiedBytes;
+
+    private Optional<SegmentSummary> summary = Optional.empty();
+
+    /** Null unless the summary has to be built from the entries. */
+    private @Nullable ProducerScan scan;
+
     public PackJob(
             Wal wal,
             PackedSegments packed,
@@ -75,7 +86,7 @@ public final class PackJob {
         return state;
     }
 
-    /** The disk space of the original, once the job has started. */
+    /** The uncompressed size of the original, once the job has started. */
     public long logicalBytes() {
         return logicalBytes;
     }
@@ -110,9 +121,12 @@ public final class PackJob {
         } else if (wal.cursor(streamOf(segment), INCOMPRESSIBLE).isPresent()) {
             leaveAlone();
         } else {
-            logicalBytes = wal.usedBytes(streamOf(segment));
+            occupiedBytes = wal.usedBytes(streamOf(segment));
+            logicalBytes = occupiedBytes + replicas.savings().of(segment);
             memory.resize((long) BLOCK_COPIES * options.blockBytes());
             writer = packed.writer(segment, count);
+            summary = replicas.producers().known(segment, count);
+            scan = summary.isEmpty() && writer.storesSummary() ? new ProducerScan() : null;
         }
     }
 
@@ -151,6 +165,9 @@ public final class PackJob {
             memory.resize(needed);
         }
         entryBytes += stored.remaining();
+        if (scan != null && EntryHeader.isOn(stored)) {
+            scan.add(stored);
+        }
         out.add(offset, millis, stored);
         next = offset + 1;
         return true;
@@ -159,6 +176,10 @@ public final class PackJob {
     private void finish(PackedWriter out) {
         out.writeBlock();
         if (hasShrunk(out, (double) logicalBytes)) {
+            if (scan != null && scan.end() == count) {
+                summary = SegmentSummary.of(scan.table(), segment.number());
+            }
+            out.describeOriginal(logicalBytes, summary);
             out.finish();
             state = State.PACKED;
         } else {
@@ -166,8 +187,11 @@ public final class PackJob {
         }
     }
 
-    private boolean hasShrunk(PackedWriter out, double originalBytes) {
-        return out.storedBytes() <= options.ratioMax() * originalBytes;
+    /** Compressed batches are replaced by anything smaller, because blocks also have indexes. */
+    private boolean hasShrunk(PackedWriter out, double readBytes) {
+        double occupiedShare =
+                Math.max(1, options.ratioMax()) * ((double) occupiedBytes / logicalBytes);
+        return out.storedBytes() <= Math.min(options.ratioMax(), occupiedShare) * readBytes;
     }
 
     private void markIncompressible() {

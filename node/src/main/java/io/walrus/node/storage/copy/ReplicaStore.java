@@ -75,7 +75,7 @@ public final class ReplicaStore {
         this.wal = wal;
         this.log = log;
         this.workers = workers;
-        this.producers = new SealedProducers(new StoredLog(wal, packed), this, workers);
+        this.producers = new SealedProducers(new StoredLog(wal, packed), packed, this, workers);
         this.seals = new SharedSeals(wal, workers);
         this.savings = new BatchSavings(wal);
     }

@@ -1,66 +1,29 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.internal.BatchCodec;
 import io.walrus.internal.ZstdLibrary;
 import io.walrus.wal.WalException;
-import java.util.Arrays;
+import java.nio.ByteBuffer;
 import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
 import java.util.zip.Inflater;
 
-/** Compresses the sections of a {@link StoredBlock}. Thread-safe. */
+/** The format of a {@link StoredBlock}, and how its sections are compressed. Thread-safe. */
 enum BlockCodec {
-    /** The JDK's zlib format. */
-    DEFLATE(1) {
-        @Override
-        byte[] compress(byte[] bytes) {
-            var deflater = new Deflater(Deflater.BEST_SPEED);
-            try {
-                deflater.setInput(bytes);
-                deflater.finish();
-                var out = new byte[bytes.length];
-                int length = 0;
-                while (!deflater.finished() && length < out.length) {
-                    length += deflater.deflate(out, length, out.length - length);
-                }
-                return Arrays.copyOf(out, length);
-            } finally {
-                deflater.end();
-            }
-        }
-
-        @Override
-        int decompress(byte[] from, int start, int length, byte[] to, int at, int room)
-                throws DataFormatException {
-            var inflater = new Inflater();
-            try {
-                inflater.setInput(from, start, length);
-                return inflater.inflate(to, at, room);
-            } finally {
-                inflater.end();
-            }
-        }
-    },
-
-    ZSTD(2) {
-        @Override
-        byte[] compress(byte[] bytes) {
-            return ZstdLibrary.Calls.compress(bytes);
-        }
-
-        @Override
-        int decompress(byte[] from, int start, int length, byte[] to, int at, int room)
-                throws DataFormatException {
-            if (!ZstdLibrary.isUsable()) {
-                throw zstdMissing("a block");
-            }
-            return ZstdLibrary.Calls.decompress(from, start, length, to, at, room);
-        }
-    };
+    /** The JDK's zlib framing, which Kafka does not use. */
+    DEFLATE(1, 1, BatchCodec.NONE),
+    ZSTD(2, 1, BatchCodec.ZSTD),
+    BATCH_GZIP(3, 2, BatchCodec.GZIP),
+    BATCH_ZSTD(4, 2, BatchCodec.ZSTD);
 
     final byte id;
+    final int format;
+    final BatchCodec batchCodec;
 
-    BlockCodec(int id) {
+    BlockCodec(int id, int format, BatchCodec batchCodec) {
         this.id = (byte) id;
+        this.format = format;
+        this.batchCodec = batchCodec;
     }
 
     static BlockCodec withId(byte id) {
@@ -69,7 +32,7 @@ enum BlockCodec {
                 return codec;
             }
         }
-        throw StoredBlock.damaged("expected codec 1 or 2, found " + id);
+        throw StoredBlock.damaged("expected a codec from 1 to 4, found " + id);
     }
 
     static WalException zstdMissing(Object what) {
@@ -79,10 +42,62 @@ enum BlockCodec {
                         .formatted(what, ZstdLibrary.ADVICE));
     }
 
-    /** The result is valid only if it is shorter than the input. */
-    abstract byte[] compress(byte[] bytes);
+    /** A library that an application has excluded must not look like damage. */
+    static void requireLibrary(BatchCodec codec) {
+        if (!codec.canDecompress()) {
+            throw zstdMissing("a block");
+        }
+    }
 
-    /** Returns the number of bytes that it has written, at most {@code room}. */
-    abstract int decompress(byte[] from, int start, int length, byte[] to, int at, int room)
-            throws DataFormatException;
+    BlockCodec inFormat2() {
+        return batchCodec == BatchCodec.ZSTD ? BATCH_ZSTD : BATCH_GZIP;
+    }
+
+    /** Returns the compressed bytes if they are shorter, and otherwise the given ones. */
+    ByteBuffer shorten(byte[] bytes) {
+        ByteBuffer plain = ByteBuffer.wrap(bytes);
+        ByteBuffer compressed = this == DEFLATE ? deflate(bytes) : batchCodec.compress(plain);
+        return compressed.remaining() < bytes.length ? compressed : plain;
+    }
+
+    /** Reports damage unless the result has exactly this length. */
+    void decompress(ByteBuffer stored, byte[] to, int length) {
+        requireLibrary(batchCodec);
+        try {
+            if (this != DEFLATE) {
+                batchCodec.decompress(stored, length, bytes -> to);
+            } else if (inflate(stored, to, length) != length) {
+                throw StoredBlock.damaged("a section is shorter than its " + length + " bytes");
+            }
+        } catch (DataFormatException | IllegalArgumentException malformed) {
+            throw StoredBlock.damaged(
+                    "a section cannot be decompressed: " + malformed.getMessage());
+        }
+    }
+
+    private static int inflate(ByteBuffer stored, byte[] to, int room) throws DataFormatException {
+        var inflater = new Inflater();
+        try {
+            inflater.setInput(stored);
+            return inflater.inflate(to, 0, room);
+        } finally {
+            inflater.end();
+        }
+    }
+
+    /** The result is valid only if it is shorter than the input. */
+    private static ByteBuffer deflate(byte[] bytes) {
+        var deflater = new Deflater(Deflater.BEST_SPEED);
+        try {
+            deflater.setInput(bytes);
+            deflater.finish();
+            ByteBuffer out = ByteBuffer.allocate(bytes.length);
+            while (!deflater.finished() && out.hasRemaining()) {
+                deflater.deflate(out);
+            }
+            return out.flip();
+        } finally {
+            deflater.end();
+        }
+    }
 }

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Neighbouring entries of a packed segment, uncompressed. A block is filled by one thread, and is
  * immutable and thread-safe from then on.
  *
- * <p>Its {@link StoredBlock} has four sections. Offsets, times and entry headers are predicted from
- * the previous entry and kept apart from the payloads, so they cost almost nothing.
+ * <p>Format 2 stores it as a {@link BatchBlock}. In format 1, its {@link StoredBlock} has four
+ * sections. Offsets, times and entry headers are predicted from the previous entry and kept apart
+ * from the payloads, so they cost almost nothing.
  *
  * <pre>
  * 0 numbers   the first offset, and the total length of the entries; then each entry's numbers
@@ -51,9 +52,6 @@ public final class PackedBlock implements BlockCache.Cached {
     /** The memory of an entry's offset, time and position. */
     private static final int ENTRY_OVERHEAD_BYTES = 20;
 
-    /** Room for the next block of a scan to be a little larger. */
-    private static final int SLACK_BYTES_MAX = 2 << 10;
-
     private long[] offsets;
     private long[] appendedMillis;
 
@@ -63,12 +61,55 @@ public final class PackedBlock implements BlockCache.Cached {
     private byte[] entries;
     private int count;
 
+    private @Nullable BatchBlock origin;
+
     /** The capacities grow when needed. */
     PackedBlock(int countCapacity, int bytesCapacity) {
         offsets = new long[countCapacity];
         appendedMillis = new long[countCapacity];
         starts = new int[countCapacity + 1];
         entries = new byte[bytesCapacity];
+    }
+
+    /** An empty block with the room that a stored one claims to need. */
+    static PackedBlock toRestore(
+            long count, long entryBytes, BlockBuffers buffers, @Nullable BatchBlock origin) {
+        if (count < 1
+                || count > StoredBlock.SECTION_BYTES_MAX / ENTRY_OVERHEAD_BYTES
+                || entryBytes < 0
+                || entryBytes > StoredBlock.SECTION_BYTES_MAX) {
+            throw StoredBlock.damaged(
+                    "it claims %d entries of %d bytes".formatted(count, entryBytes));
+        }
+        var block = new PackedBlock((int) count, 0);
+        block.entries = buffers.takeForEntries((int) entryBytes);
+        block.origin = origin;
+        return block;
+    }
+
+    /** Where a decoder writes the entries, each followed by {@link #endEntry}. */
+    ByteBuffer room() {
+        return ByteBuffer.wrap(entries);
+    }
+
+    PackedBlock requireBytes(long expected) {
+        if (entryBytes() != expected) {
+            throw StoredBlock.damaged(
+                    "expected %d bytes, found %d".formatted(expected, entryBytes()));
+        }
+        return this;
+    }
+
+    /**
+     * The block of format 2 that this was decoded from, so that a cached one can be offered whole.
+     */
+    @Nullable BatchBlock origin() {
+        return origin;
+    }
+
+    /** Nothing may read the block afterwards. */
+    void recycle(BlockBuffers buffers) {
+        buffers.giveBack(entries);
     }
 
     void add(long offset, long millis, ByteBuffer stored) {
@@ -82,6 +123,10 @@ public final class PackedBlock implements BlockCache.Cached {
             entries = Arrays.copyOf(entries, Math.max(end, 2 * entries.length));
         }
         stored.get(stored.position(), entries, starts[count], stored.remaining());
+        endEntry(offset, millis, end);
+    }
+
+    void endEntry(long offset, long millis, int end) {
         offsets[count] = offset;
         appendedMillis[count] = millis;
         starts[++count] = end;
@@ -118,7 +163,9 @@ public final class PackedBlock implements BlockCache.Cached {
 
     @Override
     public long memoryBytes() {
-        return entryBytes() + (long) count * ENTRY_OVERHEAD_BYTES;
+        return entryBytes()
+                + (long) count * ENTRY_OVERHEAD_BYTES
+                + (origin == null ? 0 : origin.storedBytes());
     }
 
     /** The index of the first entry at or after an offset, or {@link #count} if there is none. */
@@ -264,60 +311,43 @@ public final class PackedBlock implements BlockCache.Cached {
     }
 
     public static PackedBlock decode(StoredBlock stored) {
-        return decode(stored, null);
+        return decode(stored, new BlockBuffers());
     }
 
-    /**
-     * @param spare a block that nothing reads any more. Its array is reused if it has about the
-     *     right size, which keeps a scan within the processor's cache
-     */
-    static PackedBlock decode(StoredBlock stored, @Nullable PackedBlock spare) {
+    static PackedBlock decode(StoredBlock stored, BlockBuffers buffers) {
+        if (stored.format() > 1) {
+            return new BatchBlock(stored).decode(buffers);
+        }
         try {
-            return decodeSections(stored.require(StoredBlock.ENTRIES), spare);
+            return decodeSections(stored.require(StoredBlock.ENTRIES), buffers);
         } catch (IndexOutOfBoundsException malformed) {
             throw StoredBlock.damaged("its sections do not fit together");
         }
     }
 
-    /** The bodies are decompressed to the end of the array, and then move forward one by one. */
-    private static PackedBlock decodeSections(StoredBlock stored, @Nullable PackedBlock spare) {
+    /** The bodies start at the end of the array, and then move forward one by one. */
+    private static PackedBlock decodeSections(StoredBlock stored, BlockBuffers buffers) {
         VarBytes.Reader numbers = stored.numbers(0);
         byte[] flags = stored.section(1);
         VarBytes.Reader lengths = stored.numbers(2);
         var expected = new Prediction();
         expected.offset = numbers.number();
         long entryBytes = numbers.number();
-        if (flags.length == 0
-                || flags.length > StoredBlock.SECTION_BYTES_MAX / ENTRY_OVERHEAD_BYTES
-                || entryBytes < stored.length(3)
-                || entryBytes > StoredBlock.SECTION_BYTES_MAX) {
-            throw StoredBlock.damaged(
-                    "it claims %d entries of %d bytes".formatted(flags.length, entryBytes));
-        }
-        var block = new PackedBlock(flags.length, 0);
-        block.entries = arrayFor((int) entryBytes, spare);
+        PackedBlock block = toRestore(flags.length, entryBytes, buffers, null);
         int body = (int) entryBytes - stored.length(3);
-        stored.decompress(3, block.entries, body);
-        ByteBuffer out = ByteBuffer.wrap(block.entries);
+        if (body < 0) {
+            throw StoredBlock.damaged("its bodies are longer than its entries");
+        }
+        stored.decompress(3, block.entries);
+        System.arraycopy(block.entries, 0, block.entries, body, stored.length(3));
+        ByteBuffer out = block.room();
         for (byte flag : flags) {
             predict(flag, expected, numbers);
             int length = (int) lengths.number();
             block.restore(flag, expected, out, body, length);
             body += length;
         }
-        if (block.entryBytes() != entryBytes) {
-            throw StoredBlock.damaged(
-                    "expected %d bytes, found %d".formatted(entryBytes, block.entryBytes()));
-        }
-        return block;
-    }
-
-    /** The cache charges a block for its entries, so the array must not be much larger. */
-    private static byte[] arrayFor(int bytes, @Nullable PackedBlock spare) {
-        int slack = spare == null ? -1 : spare.entries.length - bytes;
-        return spare != null && slack >= 0 && slack <= bytes / 16
-                ? spare.entries
-                : new byte[bytes + Math.min(bytes / 32, SLACK_BYTES_MAX)];
+        return block.requireBytes(entryBytes);
     }
 
     private static void predict(int flags, Prediction expected, VarBytes.Reader numbers) {
@@ -359,9 +389,7 @@ public final class PackedBlock implements BlockCache.Cached {
             at += Long.BYTES;
         }
         System.arraycopy(entries, body + moved, entries, at, length - moved);
-        offsets[count] = expected.offset++;
-        appendedMillis[count] = expected.appendedMillis;
-        starts[++count] = at + length - moved;
+        endEntry(expected.offset++, expected.appendedMillis, at + length - moved);
     }
 
     private int length(int index) {

@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.format.VarBytes;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -13,13 +14,16 @@ import java.util.List;
  * <p>Its {@link StoredBlock} has one section of {@link VarBytes}: the segment's uncompressed size,
  * and the append times of its first and last entry. Three differences from the previous block
  * follow for each block: of its first offset, its earliest append time and its latest timestamp.
+ *
+ * <p>Format 2 adds two sections: the stored length of every block before the index, and the {@link
+ * PackedFooter}.
  */
 final class PackedIndex implements BlockCache.Cached {
 
     /** What the log engine adds to each entry of a batch. */
     private static final int LENGTH_BYTES = 4;
 
-    private static final int ROW_BYTES = 48;
+    private static final int ROW_BYTES = 56;
 
     /** One block of entries. */
     record Row(long firstOffset, long appendedMillisMin, long timestampMillisMax) {}
@@ -28,6 +32,36 @@ final class PackedIndex implements BlockCache.Cached {
     private long logicalBytes;
     private long oldestMillis;
     private long newestMillis;
+
+    /** Where each block of any kind starts in the concatenated blocks, as far as that is known. */
+    private long[] positions = {0};
+
+    private int placedBlocks;
+
+    /** Notes the stored length of the next block of any kind. */
+    void place(int length) {
+        if (placedBlocks + 1 == positions.length) {
+            positions = Arrays.copyOf(positions, 2 * positions.length);
+        }
+        positions[placedBlocks + 1] = positions[placedBlocks] + length;
+        placedBlocks++;
+    }
+
+    /** Reads a block before the index. The header has the number 0. */
+    StoredBlock read(BlockSource source, int number) {
+        return number < placedBlocks
+                ? source.read(number, positions[number], lengthOf(number))
+                : source.read(number, 0, 0);
+    }
+
+    private int lengthOf(int number) {
+        return (int) (positions[number + 1] - positions[number]);
+    }
+
+    /** The number of blocks without entries in a segment of this format. */
+    static int otherBlocks(int format) {
+        return format == 1 ? 2 : 3;
+    }
 
     void add(PackedBlock block) {
         long appendedMin = Long.MAX_VALUE;
@@ -82,7 +116,8 @@ final class PackedIndex implements BlockCache.Cached {
         return (rows.size() + 2L) * ROW_BYTES;
     }
 
-    StoredBlock encode(BlockCodec codec) {
+    /** The count and the checksum are for the footer. */
+    StoredBlock encode(BlockCodec codec, long count, int checksum) {
         Buffer out = Buffer.buffer();
         VarBytes.append(out, logicalBytes);
         VarBytes.append(out, oldestMillis);
@@ -94,7 +129,19 @@ final class PackedIndex implements BlockCache.Cached {
             VarBytes.appendDifference(out, row.timestampMillisMax() - last.timestampMillisMax());
             last = row;
         }
-        return StoredBlock.of(StoredBlock.INDEX, codec, List.of(out.getBytes()));
+        if (codec.format == 1) {
+            return StoredBlock.of(StoredBlock.INDEX, codec, List.of(out.getBytes()));
+        }
+        Buffer lengths = Buffer.buffer();
+        for (int number = 0; number < placedBlocks; number++) {
+            VarBytes.append(lengths, lengthOf(number));
+        }
+        var footer = new PackedFooter(positions[placedBlocks], count, placedBlocks + 1, checksum);
+        return StoredBlock.of(
+                StoredBlock.INDEX,
+                codec,
+                List.of(out.getBytes(), lengths.getBytes()),
+                footer.encode());
     }
 
     static PackedIndex decode(StoredBlock stored) {
@@ -112,6 +159,13 @@ final class PackedIndex implements BlockCache.Cached {
                                 last.appendedMillisMin() + in.difference(),
                                 last.timestampMillisMax() + in.difference());
                 index.rows.add(last);
+            }
+            if (stored.format() > 1) {
+                index.positions = new long[index.rows.size() + otherBlocks(stored.format())];
+                VarBytes.Reader lengths = stored.numbers(1);
+                while (index.placedBlocks + 1 < index.positions.length) {
+                    index.place((int) lengths.number());
+                }
             }
         } catch (IndexOutOfBoundsException malformed) {
             throw StoredBlock.damaged("the index ends within a number");

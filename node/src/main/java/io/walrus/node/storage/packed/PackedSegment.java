@@ -1,21 +1,24 @@
 package io.walrus.node.storage.packed;
 
 import io.walrus.metadata.SegmentSize;
+import io.walrus.node.storage.engine.BatchVisitor;
+import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.packed.PackedIndex.Row;
+import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
-import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one sealed stream in the packed form; see {@link StoredBlock}. Thread-safe. Its methods
+ * Reads one sealed segment in the packed form; see {@link StoredBlock}. Thread-safe. Its methods
  * block, and belong on a storage worker, unless they say otherwise.
  */
 public final class PackedSegment {
@@ -29,8 +32,8 @@ public final class PackedSegment {
     /** The cache's number for the index. */
     private static final int INDEX = -1;
 
-    private final Wal wal;
-    private final String stream;
+    private final BlockSource source;
+    private final int format;
     private final long count;
     private final BlockCache cache;
     private final Runnable whenIndexDamaged;
@@ -39,23 +42,17 @@ public final class PackedSegment {
     /** Kept outside the cache, because rebuilding it reads the whole segment. */
     private volatile @Nullable PackedIndex rebuiltIndex;
 
-    PackedSegment(Wal wal, String stream, long count, BlockCache cache, Runnable whenIndexDamaged) {
-        this.wal = wal;
-        this.stream = stream;
+    PackedSegment(
+            BlockSource source,
+            int format,
+            long count,
+            BlockCache cache,
+            Runnable whenIndexDamaged) {
+        this.source = source;
+        this.format = format;
         this.count = count;
         this.cache = cache;
         this.whenIndexDamaged = whenIndexDamaged;
-    }
-
-    /** Reads an entry of a packed stream, which must exist. */
-    static StoredBlock read(Wal wal, String stream, long number) {
-        var found = new ArrayList<StoredBlock>(1);
-        wal.visit(
-                stream, number, (offset, millis, stored) -> !found.add(StoredBlock.copyOf(stored)));
-        if (found.isEmpty()) {
-            throw StoredBlock.damaged("entry %d of %s is missing".formatted(number, stream));
-        }
-        return found.get(0);
     }
 
     /** The range of offsets; 0 if the header is damaged. Does not block. */
@@ -67,39 +64,107 @@ public final class PackedSegment {
         return index().size(count);
     }
 
-    /** As {@code SegmentLog.visit}. Only the block in which the visitor stops is cached. */
-    long visit(long offset, EntryVisitor visitor) {
-        if (offset >= count) {
-            return offset;
+    /** The producers and transactions, if they are stored with the segment and are intact. */
+    public Optional<SegmentSummary> summary() {
+        if (format == 1) {
+            return Optional.empty();
         }
         PackedIndex index = index();
-        boolean hasVisited = false;
-        PackedBlock spare = null;
-        for (int number = index.blockOf(offset); number < index.rows().size(); number++) {
-            boolean isShared = isReadingAhead.get() || cache.find(this, number) != null;
+        try {
+            return index.read(source, index.rows().size() + 1).readSummary();
+        } catch (WalException refused) {
+            if (!StorageFailures.isDamage(refused)) {
+                throw refused;
+            }
+            whenIndexDamaged.run();
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * As {@code SegmentLog.visit}. A {@link BatchVisitor} is offered each block of format 2 before
+     * it is decompressed. Only the block in which the visitor stops is cached.
+     */
+    long visit(long offset, EntryVisitor visitor) {
+        return offset >= count ? offset : new Visit(offset, visitor).run();
+    }
+
+    private final class Visit {
+        private static final long CONTINUES = -1;
+
+        private final PackedIndex index = index();
+        private final long from;
+        private final EntryVisitor visitor;
+        private final BlockBuffers buffers = new BlockBuffers();
+        private boolean hasVisited;
+
+        Visit(long from, EntryVisitor visitor) {
+            this.from = from;
+            this.visitor = visitor;
+        }
+
+        long run() {
+            for (int number = index.blockOf(from); number < index.rows().size(); number++) {
+                long resume = visitBlock(number);
+                if (resume != CONTINUES) {
+                    return resume;
+                }
+            }
+            return count;
+        }
+
+        private long visitBlock(int number) {
+            if (format == 1 || !(visitor instanceof BatchVisitor taker)) {
+                return expand(number, null);
+            }
+            BatchBlock batch;
+            try {
+                batch = batch(index, number);
+            } catch (WalException unreadable) {
+                return stopBefore(number, unreadable);
+            }
+            Choice choice = batch.offer(from, taker);
+            hasVisited |= choice == Choice.TAKE;
+            return switch (choice) {
+                case TAKE -> taker.wantsMore() ? CONTINUES : endOf(index, number);
+                case STOP -> batch.batchOffset();
+                case EXPAND -> expand(number, batch);
+            };
+        }
+
+        private long expand(int number, @Nullable BatchBlock batch) {
+            PackedSegment segment = PackedSegment.this;
+            boolean isShared = isReadingAhead.get() || cache.find(segment, number) != null;
             PackedBlock block;
             try {
-                block = isShared ? block(index, number) : readBlock(index, number, spare);
+                block =
+                        isShared
+                                ? block(index, number, batch, buffers)
+                                : readBlock(index, number, batch, buffers);
             } catch (WalException unreadable) {
-                if (hasVisited) {
-                    return index.rows().get(number).firstOffset();
-                }
-                throw unreadable;
+                return stopBefore(number, unreadable);
             }
-            int from = block.indexOf(offset);
-            int stop = block.visit(from, visitor);
+            int first = block.indexOf(from);
+            int stop = block.visit(first, visitor);
             if (stop < block.count()) {
-                cache.get(this, number, () -> block);
+                cache.get(segment, number, () -> block);
                 return block.offset(stop) + 1;
             }
-            hasVisited |= from < block.count();
+            hasVisited |= first < block.count();
             if (isShared) {
-                cache.discard(this, number);
+                cache.discard(segment, number);
             } else {
-                spare = block;
+                block.recycle(buffers);
             }
+            return CONTINUES;
         }
-        return count;
+
+        private long stopBefore(int number, WalException unreadable) {
+            if (!hasVisited) {
+                throw unreadable;
+            }
+            return index.rows().get(number).firstOffset();
+        }
     }
 
     /** As {@code SegmentLog.batches}. The segment's count is final, so a batch may be divided. */
@@ -153,8 +218,9 @@ public final class PackedSegment {
 
     private void decode(PackedIndex index, int from, int end) {
         try {
+            var buffers = new BlockBuffers();
             for (int number = from; number < end; number++) {
-                block(index, number);
+                block(index, number, null, buffers);
             }
         } catch (WalException unreadable) {
             // The read that asks for these entries reports it.
@@ -220,12 +286,35 @@ public final class PackedSegment {
     }
 
     private PackedBlock block(PackedIndex index, int number) {
-        return (PackedBlock) cache.get(this, number, () -> readBlock(index, number, null));
+        return block(index, number, null, new BlockBuffers());
     }
 
-    private PackedBlock readBlock(PackedIndex index, int number, @Nullable PackedBlock spare) {
+    private PackedBlock block(
+            PackedIndex index, int number, @Nullable BatchBlock alreadyRead, BlockBuffers buffers) {
+        return (PackedBlock)
+                cache.get(this, number, () -> readBlock(index, number, alreadyRead, buffers));
+    }
+
+    private BatchBlock batch(PackedIndex index, int number) {
+        BatchBlock cached =
+                cache.find(this, number) instanceof PackedBlock block ? block.origin() : null;
         try {
-            PackedBlock block = PackedBlock.decode(read(wal, stream, number + 1L), spare);
+            BatchBlock batch =
+                    cached != null ? cached : new BatchBlock(index.read(source, number + 1));
+            requireFirst(index.rows().get(number), batch.firstOffset());
+            return batch;
+        } catch (WalException refused) {
+            throw StorageFailures.isDamage(refused) ? inOffsets(refused, index, number) : refused;
+        }
+    }
+
+    private PackedBlock readBlock(
+            PackedIndex index, int number, @Nullable BatchBlock alreadyRead, BlockBuffers buffers) {
+        try {
+            PackedBlock block =
+                    alreadyRead != null
+                            ? alreadyRead.decode(buffers)
+                            : PackedBlock.decode(index.read(source, number + 1), buffers);
             requireFirst(index.rows().get(number), block.offset(0));
             return block;
         } catch (WalException refused) {
@@ -269,15 +358,15 @@ public final class PackedSegment {
         if (known != null) {
             return known;
         }
-        long last = wal.endOffset(stream) - 1;
+        long entryBlocks = source.blockCount() - PackedIndex.otherBlocks(format);
         try {
-            return PackedIndex.decode(read(wal, stream, Math.max(0, last)));
+            return PackedIndex.decode(source.index());
         } catch (WalException refused) {
-            if (!StorageFailures.isDamage(refused) || last < 2) {
+            if (!StorageFailures.isDamage(refused) || entryBlocks < 1) {
                 throw refused;
             }
             whenIndexDamaged.run();
-            PackedIndex rebuilt = rebuildIndex(last - 1);
+            PackedIndex rebuilt = rebuildIndex(entryBlocks);
             rebuiltIndex = rebuilt;
             return rebuilt;
         }
@@ -287,9 +376,9 @@ public final class PackedSegment {
     private PackedIndex rebuildIndex(long blockCount) {
         var index = new PackedIndex();
         long nextOffset = 0;
-        for (long number = 0; number < blockCount; number++) {
+        for (int number = 0; number < blockCount; number++) {
             try {
-                PackedBlock block = PackedBlock.decode(read(wal, stream, number + 1));
+                PackedBlock block = PackedBlock.decode(index.read(source, number + 1));
                 index.add(block);
                 nextOffset = block.offset(block.count() - 1) + 1;
             } catch (WalException refused) {

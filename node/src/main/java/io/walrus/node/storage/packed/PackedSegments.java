@@ -4,6 +4,7 @@ import static io.walrus.node.storage.format.SegmentStreams.packedStreamOf;
 import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.storage.engine.DamageRecord;
 import io.walrus.node.storage.engine.HeldStreams;
 import io.walrus.node.storage.engine.SegmentStateException;
@@ -26,6 +27,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +53,8 @@ public final class PackedSegments {
 
     /** The segments that a {@code PackJob} has given up. */
     private final Set<StoredSegment> leftAlone = ConcurrentHashMap.newKeySet();
+
+    private volatile IntSupplier featureLevel = () -> 0;
 
     /** Blocks while it reads the header of each packed stream, and cleans up after a crash. */
     public PackedSegments(
@@ -87,9 +92,9 @@ public final class PackedSegments {
             leftovers.add(stream);
             return;
         }
-        long count = countInHeader(segment);
+        StoredBlock header = headerOf(segment);
         boolean isDamaged =
-                count < 0
+                header == null
                         || wal.recovery().damages().stream()
                                 .anyMatch(found -> found.topic().equals(stream));
         if (hasOriginal(segment)) {
@@ -104,31 +109,39 @@ public final class PackedSegments {
         if (isDamaged) {
             damage.add(segment, 0);
         }
-        open(segment, Math.max(0, count));
+        open(segment, header == null ? StoredBlock.header(codec, 0) : header);
     }
 
-    /** Returns -1 if the header is damaged. */
-    private long countInHeader(StoredSegment segment) {
+    /** Returns null if the header is damaged. */
+    private @Nullable StoredBlock headerOf(StoredSegment segment) {
         try {
-            StoredBlock header = PackedSegment.read(wal, packedStreamOf(segment), 0);
-            long count = header.countInHeader();
+            StoredBlock header = sourceOf(segment).read(0);
+            header.countInHeader();
             if (header.codec() == BlockCodec.ZSTD && !hasZstd()) {
                 throw BlockCodec.zstdMissing(segment);
             }
-            return count;
+            return header;
         } catch (WalException refused) {
             if (StorageFailures.isDamage(refused)) {
-                return -1;
+                return null;
             }
             throw refused;
         }
     }
 
-    private void open(StoredSegment segment, long count) {
+    private BlockSource.InLog sourceOf(StoredSegment segment) {
+        return new BlockSource.InLog(wal, packedStreamOf(segment));
+    }
+
+    private void open(StoredSegment segment, StoredBlock header) {
         sealed.put(
                 segment,
                 new PackedSegment(
-                        wal, packedStreamOf(segment), count, cache, () -> foundDamage(segment)));
+                        sourceOf(segment),
+                        header.format(),
+                        header.countInHeader(),
+                        cache,
+                        () -> foundDamage(segment)));
     }
 
     private void foundDamage(StoredSegment segment) {
@@ -145,7 +158,12 @@ public final class PackedSegments {
         return cache;
     }
 
-    /** Whether this node can read zstd blocks. */
+    /** Sets who knows the cluster's feature level, which decides the format of new segments. */
+    public void featureLevel(IntSupplier source) {
+        featureLevel = source;
+    }
+
+    /** Whether this node writes zstd blocks, and accepts them in format 1. */
     public boolean hasZstd() {
         return codec == BlockCodec.ZSTD;
     }
@@ -174,9 +192,11 @@ public final class PackedSegments {
      * @throws SegmentStateException if the segment is already packed here
      */
     public PackedWriter writer(StoredSegment segment, long count) {
+        BlockCodec written =
+                featureLevel.getAsInt() >= FeatureLevel.SAFEGUARDS ? codec.inFormat2() : codec;
         var writer =
                 new PackedWriter(
-                        this, wal, segment, count, codec, blockBytes, new TimeSlice(scheduler));
+                        this, wal, segment, count, written, blockBytes, new TimeSlice(scheduler));
         PackedWriter earlier = writers.put(segment, writer);
         try {
             if (earlier != null) {
@@ -202,7 +222,8 @@ public final class PackedSegments {
      * Reads blocks for a copy: none at the end, and otherwise at least one. The result ends before
      * a damaged block, and a read that starts at one fails and records the damage.
      *
-     * @param acceptsZstd whether the receiver {@link #hasZstd}; if not, the blocks are recoded
+     * @param acceptsZstd whether the receiver {@link #hasZstd}; if not, blocks of format 1 are
+     *     recoded
      */
     public CompletionStage<List<Buffer>> blocks(
             StoredSegment segment, long fromBlock, int bytesMax, boolean acceptsZstd) {
@@ -220,7 +241,7 @@ public final class PackedSegments {
         long bytes = 0;
         try {
             for (long number = fromBlock; number < end; number++) {
-                StoredBlock block = PackedSegment.read(wal, packedStreamOf(segment), number);
+                StoredBlock block = sourceOf(segment).read(number);
                 if (number == end - 1) {
                     block.require(StoredBlock.INDEX);
                 }
@@ -275,12 +296,18 @@ public final class PackedSegments {
                 workers);
     }
 
+    /** Only format 1 has to be decompressed to compare its checksums. */
     private static StoredBlock checked(Buffer bytes) {
         var block = new StoredBlock(bytes.getBytes());
         switch (block.kind()) {
             case StoredBlock.HEADER -> block.countInHeader();
             case StoredBlock.INDEX -> PackedIndex.decode(block);
-            default -> PackedBlock.decode(block);
+            case StoredBlock.SUMMARY -> block.readSummary();
+            default -> {
+                if (block.format() == 1) {
+                    PackedBlock.decode(block);
+                }
+            }
         }
         return block;
     }
@@ -309,9 +336,9 @@ public final class PackedSegments {
     /** Verifies and seals the stream, switches the readers to it, and deletes the original. */
     void seal(StoredSegment segment) {
         String stream = packedStreamOf(segment);
-        long count = verify(stream);
+        StoredBlock header = verify(sourceOf(segment));
         wal.seal(stream);
-        open(segment, count);
+        open(segment, header);
         if (!wal.exists(stream)) {
             sealed.remove(segment);
             throw new SegmentStateException(segment + " was deleted while it was being sealed");
@@ -322,21 +349,35 @@ public final class PackedSegments {
         deleteOriginal(segment);
     }
 
-    /** Each block was decoded before it was written, so this reads them without their entries. */
-    private long verify(String stream) {
-        long count = PackedSegment.read(wal, stream, 0).countInHeader();
-        long last = wal.endOffset(stream) - 1;
-        List<PackedIndex.Row> rows =
-                PackedIndex.decode(PackedSegment.read(wal, stream, last)).rows();
-        if (rows.size() != last - 1) {
+    /**
+     * Checks that the blocks belong together, without decompressing entries. Returns the header.
+     */
+    private static StoredBlock verify(BlockSource.InLog source) {
+        StoredBlock header = source.read(0);
+        long count = header.countInHeader();
+        StoredBlock index = source.index();
+        List<PackedIndex.Row> rows = PackedIndex.decode(index).rows();
+        int blockCount = rows.size() + PackedIndex.otherBlocks(header.format());
+        if (blockCount != source.blockCount()) {
             throw StoredBlock.damaged(
-                    "the index lists %d blocks, found %d".formatted(rows.size(), last - 1));
+                    "the index lists %d blocks, found %d"
+                            .formatted(blockCount, source.blockCount()));
         }
-        for (int i = 0; i < rows.size(); i++) {
-            StoredBlock block = PackedSegment.read(wal, stream, i + 1L);
-            PackedSegment.requireFirst(rows.get(i), PackedBlock.firstOffsetIn(block));
+        var checksum = new CRC32C();
+        long position = 0;
+        for (int number = 0; number < blockCount - 1; number++) {
+            StoredBlock block = source.read(number);
+            checksum.update(block.bytes());
+            position += block.bytes().length;
+            if (number > 0 && number <= rows.size()) {
+                PackedSegment.requireFirst(rows.get(number - 1), PackedBlock.firstOffsetIn(block));
+            }
         }
-        return count;
+        var footer = new PackedFooter(position, count, blockCount, (int) checksum.getValue());
+        if (header.format() > 1 && !footer.equals(PackedFooter.endOf(index.bytes()))) {
+            throw StoredBlock.damaged("the index was written for other blocks");
+        }
+        return header;
     }
 
     /** Null unless the segment {@link #isPacked}. */
@@ -362,6 +403,13 @@ public final class PackedSegments {
             HeldStreams.delete(wal, List.of(streamOf(segment)));
             cache.discardEntries(segment);
         }
+    }
+
+    /** Deletes the blocks of a copy that was not finished, and leaves the original alone. */
+    public CompletionStage<Void> abortCopy(StoredSegment segment) {
+        return wal.exists(packedStreamOf(segment))
+                ? CompletableFuture.runAsync(() -> deleteUnfinished(segment), workers)
+                : CompletableFuture.completedStage(null);
     }
 
     void deleteUnfinished(StoredSegment segment) {

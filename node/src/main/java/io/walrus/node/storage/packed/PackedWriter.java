@@ -4,9 +4,13 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.task.TimeSlice;
 import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.zip.CRC32C;
 
 /**
  * Writes a segment in the packed form. Nothing can be read before {@link #finish}, and a restart
@@ -30,8 +34,11 @@ public final class PackedWriter {
     private final int blockBytes;
     private final TimeSlice slice;
     private final PackedIndex index = new PackedIndex();
+    private final CRC32C checksum = new CRC32C();
 
     private PackedBlock block;
+    private Optional<SegmentSummary> summary = Optional.empty();
+    private long logicalBytes;
     private long nextOffset;
     private long storedBytes;
     private long unconfirmedBytes;
@@ -67,11 +74,24 @@ public final class PackedWriter {
                     "expected an offset in [%d, %d) for %s, got %d"
                             .formatted(nextOffset, count, segment, offset));
         }
-        if (block.memoryBytes() + stored.remaining() > blockBytes) {
+        // A Kafka batch spans fewer than 2^31 offsets.
+        if (block.memoryBytes() + stored.remaining() > blockBytes
+                || (block.count() > 0 && offset - block.offset(0) >= Integer.MAX_VALUE)) {
             writeBlock();
         }
         block.add(offset, appendedMillis, stored);
         nextOffset = offset + 1;
+    }
+
+    /** Whether the format has a place for the summary. */
+    public boolean storesSummary() {
+        return codec.format > 1;
+    }
+
+    /** Sets the size and the summary that the segment had as it was written. */
+    public void describeOriginal(long logicalBytes, Optional<SegmentSummary> summary) {
+        this.logicalBytes = logicalBytes;
+        this.summary = summary;
     }
 
     /**
@@ -82,11 +102,14 @@ public final class PackedWriter {
      */
     public synchronized SegmentSize finish() {
         writeBlock();
-        if (segment.generation() == 0 && wal.exists(SegmentStreams.streamOf(segment))) {
-            index.setLogicalBytes(wal.usedBytes(SegmentStreams.streamOf(segment)));
+        if (logicalBytes > 0) {
+            index.setLogicalBytes(logicalBytes);
+        }
+        if (storesSummary()) {
+            write(StoredBlock.summary(codec, summary));
         }
         unconfirmedBytes = UNCONFIRMED_BYTES_MAX;
-        write(index.encode(codec));
+        write(index.encode(codec, count, (int) checksum.getValue()));
         store.seal(segment);
         close();
         return index.size(count);
@@ -125,13 +148,7 @@ public final class PackedWriter {
             return;
         }
         slice.yieldIfOver();
-        StoredBlock stored = block.encode(codec);
-        slice.yieldIfOver();
-        // The original is deleted later, so a fault of the codec or the memory must show now.
-        if (!PackedBlock.decode(stored).hasSameEntries(block)) {
-            throw new IllegalStateException(
-                    "a block of %s differs from its entries after compression".formatted(segment));
-        }
+        StoredBlock stored = encodeBlock();
         slice.yieldIfOver();
         write(stored);
         index.add(block);
@@ -142,22 +159,48 @@ public final class PackedWriter {
         }
     }
 
+    private StoredBlock encodeBlock() {
+        if (codec.format == 1) {
+            return verified(block.encode(codec));
+        }
+        try {
+            return verified(BatchBlock.encode(block, codec, false));
+        } catch (IllegalArgumentException | IllegalStateException | WalException lossy) {
+            // Kafka's encoding cannot reproduce every record, such as one with a padded length.
+            return verified(BatchBlock.encode(block, codec, true));
+        }
+    }
+
+    /** The original is deleted later, so a fault of the codec or the memory must show now. */
+    private StoredBlock verified(StoredBlock stored) {
+        slice.yieldIfOver();
+        if (!PackedBlock.decode(stored).hasSameEntries(block)) {
+            throw new IllegalStateException(
+                    "a block of %s differs from its entries after compression".formatted(segment));
+        }
+        return stored;
+    }
+
+    private ByteBuffer placed(StoredBlock stored) {
+        index.place(stored.bytes().length);
+        checksum.update(stored.bytes());
+        return ByteBuffer.wrap(stored.bytes());
+    }
+
     private synchronized void write(StoredBlock stored) {
         if (isClosed) {
             throw new SegmentStateException(segment + " was deleted while it was being written");
         }
         if (storedBytes == 0) {
-            var unused =
-                    wal.appendAsync(
-                            stream, ByteBuffer.wrap(StoredBlock.header(codec, count).bytes()));
+            var unused = wal.appendAsync(stream, placed(StoredBlock.header(codec, count)));
         }
         storedBytes += stored.bytes().length;
         unconfirmedBytes += stored.bytes().length;
         if (unconfirmedBytes < UNCONFIRMED_BYTES_MAX) {
             // If this fails later, so does the whole log, and with it the seal.
-            var unused = wal.appendAsync(stream, ByteBuffer.wrap(stored.bytes()));
+            var unused = wal.appendAsync(stream, placed(stored));
         } else {
-            wal.append(stream, stored.bytes());
+            wal.append(stream, placed(stored));
             unconfirmedBytes = 0;
         }
     }

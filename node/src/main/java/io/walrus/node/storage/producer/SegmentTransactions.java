@@ -1,14 +1,17 @@
 package io.walrus.node.storage.producer;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TransactionCheckpoint.Open;
 import io.walrus.metadata.TransactionCheckpoint.Status;
+import io.walrus.node.storage.format.VarBytes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * What one segment's own entries show about its transactions. Committed ones take no memory. Any
@@ -71,6 +74,44 @@ public final class SegmentTransactions {
     /** Describes at least the first {@code count} entries, all of which must have been added. */
     public synchronized Prefix prefix(int segment, long count) {
         return new Prefix(Math.max(count, end), unfinished(segment));
+    }
+
+    /**
+     * Encodes the state of a sealed segment as {@link VarBytes}: the offset after its last
+     * transactional entry, the number of unfinished transactions, the number, producer and first
+     * offset of each, and then the distances between the aborted ones.
+     */
+    public synchronized byte[] encode() {
+        Buffer out = Buffer.buffer();
+        VarBytes.append(out, end);
+        VarBytes.append(out, unfinished.size());
+        unfinished.forEach(
+                (transaction, first) -> {
+                    VarBytes.append(out, transaction);
+                    VarBytes.append(out, first.producer());
+                    VarBytes.append(out, first.offset());
+                });
+        long last = 0;
+        for (long transaction : new TreeSet<>(aborted)) {
+            VarBytes.append(out, transaction - last);
+            last = transaction;
+        }
+        return out.getBytes();
+    }
+
+    /** Throws an {@link IndexOutOfBoundsException} if the bytes end too early. */
+    public static SegmentTransactions decode(VarBytes.Reader in) {
+        var decoded = new SegmentTransactions();
+        decoded.end = in.number();
+        for (long left = in.number(); left > 0; left--) {
+            decoded.unfinished.put(in.number(), new First(in.number(), in.number()));
+        }
+        long transaction = 0;
+        while (!in.isAtEnd()) {
+            transaction += in.number();
+            decoded.aborted.add(transaction);
+        }
+        return decoded;
     }
 
     boolean isFull() {

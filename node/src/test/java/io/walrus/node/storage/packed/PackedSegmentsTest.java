@@ -3,8 +3,10 @@ package io.walrus.node.storage.packed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.Golden;
 import io.walrus.node.storage.SegmentStore;
@@ -50,9 +52,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@ParameterizedClass(name = "format {0}")
+@ValueSource(ints = {1, 2})
 final class PackedSegmentsTest {
 
     private static final StoredSegment WRITTEN = new StoredTopic("a.b@2", 7).segment(3);
@@ -67,6 +72,11 @@ final class PackedSegmentsTest {
     private final ManualScheduler scheduler = new ManualScheduler();
     private final List<SegmentStore> stores = new ArrayList<>();
     private @Nullable Wal lastWal;
+    private final int format;
+
+    PackedSegmentsTest(int format) {
+        this.format = format;
+    }
 
     @AfterEach
     void close() {
@@ -127,6 +137,7 @@ final class PackedSegmentsTest {
 
     @Test
     void headersAndTimesOfBatchesCostLessThanAByteForFiveEntries() {
+        assumeTrue(format == 1, "a Kafka record also has its offset and its length");
         SegmentStore store = open("a", PackOptions.DEFAULTS);
         PackedWriter writer = store.packed().writer(COMPACTED, 100_000);
         for (int offset = 0; offset < 100_000; offset++) {
@@ -239,6 +250,7 @@ final class PackedSegmentsTest {
 
     @Test
     void nodeWithoutZstdGetsRecodedBlocksButRefusesToStartWithZstdBlocks() {
+        assumeTrue(format == 1);
         List<Entry> entries = sparse();
         SegmentStore source = open("a", ZSTD);
         write(source, entries);
@@ -332,6 +344,25 @@ final class PackedSegmentsTest {
                 .hasMessageContaining("are damaged");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void producersComeFromTheSummaryUnlessItIsDamaged(boolean isDamaged) throws IOException {
+        assumeTrue(format == 2);
+        SegmentStore before = open("a", ZSTD);
+        append(before);
+        byte[] producers = get(before.replicas().producers().of(WRITTEN, COUNT));
+        before = reopen(before, "a", ZSTD);
+        pack(before, COUNT);
+        List<Buffer> blocks = get(before.packed().blocks(WRITTEN, 0, 1 << 20, true));
+        stores.remove(before);
+        before.close();
+        // A scan would fail at block 3.
+        flipLastByteOf(blocks.get(isDamaged ? blocks.size() - 2 : 3).getBytes());
+
+        assertThat(get(open("a", ZSTD).replicas().producers().of(WRITTEN, COUNT)))
+                .isEqualTo(producers);
+    }
+
     @Test
     void scanDoesNotFillTheCache() {
         SegmentStore store = open("a", ZSTD);
@@ -384,6 +415,7 @@ final class PackedSegmentsTest {
     @ParameterizedTest
     @ValueSource(strings = {"packed-zstd-1.hex", "packed-zlib-1.hex"})
     void goldenBlocksHoldTheirEntries(String file) throws IOException {
+        assumeTrue(format == 1);
         List<Entry> entries = sparse().subList(0, 40);
         SegmentStore written = open("a", file.contains("zstd") ? ZSTD : DEFLATE);
         write(written, entries);
@@ -401,7 +433,7 @@ final class PackedSegmentsTest {
     @Test
     void newerFormatIsRefused() {
         StoredBlock header =
-                StoredBlock.of(StoredBlock.HEADER, BlockCodec.ZSTD, List.of(new byte[] {2, 1}));
+                StoredBlock.of(StoredBlock.HEADER, BlockCodec.ZSTD, List.of(new byte[] {3, 1}));
 
         assertThatThrownBy(header::countInHeader)
                 .isInstanceOf(WalException.class)
@@ -562,6 +594,7 @@ final class PackedSegmentsTest {
                     lastWal = Wal.open(log);
                     return lastWal;
                 });
+        store.packed().featureLevel(() -> FeatureLevel.SAFEGUARDS - (format == 1 ? 1 : 0));
         stores.add(store);
         return store;
     }
