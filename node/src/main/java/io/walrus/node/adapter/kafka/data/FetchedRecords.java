@@ -156,11 +156,6 @@ final class FetchedRecords implements RecordSink {
 
     /** Passes the holes at the end of a read, which may include whole segments. */
     void endReadAt(long topicOffset) {
-        // The next batch would probably not fit, and another node would send it for nothing.
-        isFull |=
-                isBatchCopied
-                        && topicOffset < endOffset
-                        && bytesWanted() < out.position() - batchStart;
         if (topicOffset > nextOffset && epochs.applyAsInt(topicOffset - 1) != epoch) {
             endBatch();
         }
@@ -177,6 +172,10 @@ final class FetchedRecords implements RecordSink {
 
     @Override
     public int bytesWanted() {
+        return isFull ? 0 : roomBytes();
+    }
+
+    private int roomBytes() {
         return bytesMax - bytes();
     }
 
@@ -195,7 +194,7 @@ final class FetchedRecords implements RecordSink {
         return out.position() + surchargeBytes;
     }
 
-    /** Whether an entry was refused because it did not fit. */
+    /** Whether more entries are waiting than fit. */
     boolean isFull() {
         return isFull;
     }
@@ -245,7 +244,7 @@ final class FetchedRecords implements RecordSink {
     }
 
     private void appendIfItFits(ByteBuffer batch) {
-        if (batch.remaining() <= bytesWanted()) {
+        if (batch.remaining() <= roomBytes()) {
             if (batch.remaining() > out.remaining()) {
                 growTo(out.position() + batch.remaining());
             }
@@ -300,7 +299,7 @@ final class FetchedRecords implements RecordSink {
         }
         int length = stored.remaining();
         int charged = Math.max(length, batch.plainBytes() / EXPANSION_MAX);
-        if (charged > bytesWanted()) {
+        if (charged > roomBytes()) {
             if (isFirst() || charged > batchBytesMax) {
                 return Choice.EXPAND;
             }
@@ -322,6 +321,8 @@ final class FetchedRecords implements RecordSink {
         surchargeBytes += charged - length;
         nextOffset += batch.offsetCount();
         recordsEnd = nextOffset;
+        // The next batch would probably not fit, so it is not worth reading.
+        isFull = nextOffset < endOffset && roomBytes() < charged;
         return Choice.TAKE;
     }
 
@@ -348,6 +349,7 @@ final class FetchedRecords implements RecordSink {
         maxTimestamp = Math.max(maxTimestamp, timestamp);
         batchCount++;
         recordsEnd = ++nextOffset;
+        isFull = false;
         return true;
     }
 
@@ -379,7 +381,7 @@ final class FetchedRecords implements RecordSink {
             oversizedBytes = needed;
             return false;
         }
-        if (!isFirst && needed > bytesWanted()) {
+        if (!isFirst && needed > roomBytes()) {
             isFull = true;
             return false;
         }
