@@ -58,7 +58,9 @@ final class Clients {
     }
 
     Session connect(Machine machine) {
-        return new Session(++connections, machine.id, cluster.connect(machine));
+        PeerTransport.Connection connection = cluster.connect(machine);
+        return new Session(
+                ++connections, machine.id, command -> cluster.batches.send(connection, command));
     }
 
     /** An entry that differs from all others, with one of a few keys. */

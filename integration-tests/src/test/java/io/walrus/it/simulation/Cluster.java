@@ -16,6 +16,7 @@ final class Cluster {
     final Network network;
     final Consensus consensus;
     final LevelChanges levels;
+    final BatchTraffic batches;
     final List<Machine> machines = new ArrayList<>();
 
     /**
@@ -34,6 +35,7 @@ final class Cluster {
         this.network = new Network(time, setup.nodes());
         this.consensus = new Consensus(time, network, replicas);
         this.levels = new LevelChanges(this);
+        this.batches = new BatchTraffic(this);
     }
 
     void start() {

@@ -17,8 +17,10 @@ import org.junit.jupiter.api.Test;
  */
 final class ClusterSimulationTest {
 
+    private static final int DEFAULT_SEEDS = 12;
     private static final int SEEDS =
-            Integer.getInteger("walrus.seeds", Boolean.getBoolean("walrus.thorough") ? 10_000 : 12);
+            Integer.getInteger(
+                    "walrus.seeds", Boolean.getBoolean("walrus.thorough") ? 10_000 : DEFAULT_SEEDS);
     private static final int REPORTED_MAX = 20;
 
     @Test
@@ -47,6 +49,16 @@ final class ClusterSimulationTest {
         assertThat(results)
                 .as("every run has clients at work")
                 .allMatch(result -> result.operations() > 100);
+        if (results.size() >= DEFAULT_SEEDS) {
+            assertThat(results)
+                    .flatMap(Simulation.Result::batchEvents)
+                    .contains(
+                            "forwarded plain",
+                            "forwarded idempotent",
+                            "read by a peer",
+                            "read RECORDS",
+                            "read SEALED");
+        }
     }
 
     @Test

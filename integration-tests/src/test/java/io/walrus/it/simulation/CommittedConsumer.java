@@ -7,22 +7,42 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.requests.FetchResponse;
 
-/** A Kafka consumer that reads one partition from its start with {@code read_committed}. */
+/** A Kafka consumer that reads one partition with {@code read_committed}. */
 final class CommittedConsumer {
 
     private final KafkaPorts ports;
     private final String topic;
     private final int partition;
-    private final Consumer<String> handler;
+    private final Consumer<Record> handler;
     private long position;
 
-    CommittedConsumer(KafkaPorts ports, String topic, int partition, Consumer<String> handler) {
+    CommittedConsumer(KafkaPorts ports, String topic, int partition, Consumer<String> values) {
+        this(
+                ports,
+                topic,
+                partition,
+                0,
+                record -> values.accept(StandardCharsets.UTF_8.decode(record.value()).toString()));
+    }
+
+    CommittedConsumer(
+            KafkaPorts ports,
+            String topic,
+            int partition,
+            long position,
+            Consumer<Record> handler) {
+        this.position = position;
         this.ports = ports;
         this.topic = topic;
         this.partition = partition;
         this.handler = handler;
+    }
+
+    long position() {
+        return position;
     }
 
     /** Sends one Fetch, and completes with whether the position has advanced. */
@@ -43,7 +63,13 @@ final class CommittedConsumer {
                         new FetchRequestData.FetchTopic()
                                 .setTopic(topic)
                                 .setPartitions(List.of(wanted)));
-        return ports.call(through.id, request, 12, FetchResponseData.class)
+        KafkaLink link = ports.connect(through.id);
+        if (ports.cluster.batches.chooses()) {
+            // Sarama has every codec, and any node serves it.
+            link.as(KafkaLink.SARAMA);
+        }
+        return link.send(request, 12, FetchResponseData.class)
+                .andThen(answered -> link.close())
                 .map(
                         reply -> {
                             reply.ifPresent(
@@ -62,7 +88,7 @@ final class CommittedConsumer {
         for (var batch : FetchResponse.recordsOrFail(data).batches()) {
             for (var record : batch) {
                 if (!batch.isControlBatch() && record.offset() >= position) {
-                    handler.accept(StandardCharsets.UTF_8.decode(record.value()).toString());
+                    handler.accept(record);
                 }
             }
             position = Math.max(position, batch.nextOffset());

@@ -149,7 +149,7 @@ final class CompactedTopic {
 
     private TopicRecord newRecord(boolean hasAllKinds) {
         int kind = hasAllKinds ? time.between(1, 20) : 20;
-        String value = "value-" + ++records;
+        String value = "value-" + ++records + (hasAllKinds ? "" : BatchTraffic.PADDING);
         if (kind == 1) {
             return record(null, value);
         } else if (kind <= 5) {

@@ -4,6 +4,8 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.task.Stalls;
@@ -166,9 +168,13 @@ final class Convergence {
             if (entries.isEmpty()) {
                 break;
             }
-            entries.stream()
+            List<ByteBuffer> stored = entries.stream().map(Entry::payload).toList();
+            if (stored.stream().anyMatch(EntryHeader::isBatch)) {
+                cluster.batches.observe("stored");
+            }
+            StoredBatch.expandAll(payloads.size(), stored).stream()
                     .limit(count - payloads.size())
-                    .forEach(entry -> payloads.add(entry.payload()));
+                    .forEach(payloads::add);
         }
         return payloads;
     }

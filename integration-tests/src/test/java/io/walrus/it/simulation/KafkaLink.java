@@ -23,6 +23,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,7 @@ final class KafkaLink {
     final int nodeId;
 
     private final Timeline time;
+    private final BatchTraffic batches;
     private final Network.Pipe requests;
     private final Network.Pipe replies;
     private final Deque<Call> unanswered = new ArrayDeque<>();
@@ -68,6 +70,7 @@ final class KafkaLink {
     KafkaLink(Cluster cluster, int nodeId) {
         this.nodeId = nodeId;
         this.time = cluster.time;
+        this.batches = cluster.batches;
         this.requests = cluster.network.new Pipe(Network.CLIENTS, nodeId);
         this.replies = cluster.network.new Pipe(nodeId, Network.CLIENTS);
         this.timeoutMillis = time.chance(0.8) ? 2_000 : Node.RPC_MILLIS + 1_000;
@@ -229,7 +232,20 @@ final class KafkaLink {
                     || (expectsNoErrors && showsFailure(reply))) {
                 time.fail("node %d answered with %s".formatted(nodeId, reply));
             }
+            if (reply instanceof FetchResponse fetch) {
+                checkBatches(fetch);
+            }
             call.answer().complete(Optional.of(reply.data()));
+        }
+    }
+
+    private void checkBatches(FetchResponse reply) {
+        for (var topic : reply.data().responses()) {
+            for (var partition : topic.partitions()) {
+                FetchResponse.recordsOrFail(partition)
+                        .batches()
+                        .forEach(batch -> batches.fetched(library, batch));
+            }
         }
     }
 

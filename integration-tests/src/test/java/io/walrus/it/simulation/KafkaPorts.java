@@ -35,7 +35,7 @@ final class KafkaPorts {
                     1 << 20,
                     0);
 
-    private final Cluster cluster;
+    final Cluster cluster;
     private final Timeline time;
     private final IntFunction<KafkaAddress> addresses;
     private final Map<Node, SocketlessListener> listeners = new HashMap<>();

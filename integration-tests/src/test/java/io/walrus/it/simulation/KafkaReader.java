@@ -18,6 +18,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.FetchMetadata;
 import org.apache.kafka.common.requests.FetchResponse;
@@ -195,15 +196,8 @@ final class KafkaReader {
             advanceEpoch(batch.partitionLeaderEpoch());
             batch.forEach(
                     record -> {
-                        TopicRecord read =
-                                TopicRecord.of(bufferOf(record.value()))
-                                        .withKey(bufferOf(record.key()))
-                                        .withTimestamp(Instant.ofEpochMilli(record.timestamp()));
-                        for (Header header : record.headers()) {
-                            read = read.withHeader(header.key(), Buffer.buffer(header.value()));
-                        }
                         skipTo(record.offset());
-                        sink.accept(position++, read);
+                        sink.accept(position++, decode(record));
                     });
             // A batch may end with holes, or have nothing else.
             skipTo(batch.nextOffset());
@@ -296,6 +290,17 @@ final class KafkaReader {
             }
         }
         time.fail("a Kafka consumer cannot %s after all faults have ended".formatted(goal));
+    }
+
+    static TopicRecord decode(Record record) {
+        TopicRecord read =
+                TopicRecord.of(bufferOf(record.value()))
+                        .withKey(bufferOf(record.key()))
+                        .withTimestamp(Instant.ofEpochMilli(record.timestamp()));
+        for (Header header : record.headers()) {
+            read = read.withHeader(header.key(), Buffer.buffer(header.value()));
+        }
+        return read;
     }
 
     private static @Nullable Buffer bufferOf(@Nullable ByteBuffer bytes) {

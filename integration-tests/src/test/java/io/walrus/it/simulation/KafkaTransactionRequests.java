@@ -14,6 +14,7 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
@@ -46,7 +47,12 @@ record KafkaTransactionRequests(String id, String group, long producerId, short 
     ProduceRequestData produce(String topic, int partition, int sequence, SimpleRecord... records) {
         var batch =
                 MemoryRecords.withTransactionalRecords(
-                        Compression.NONE,
+                        Compression.of(
+                                        CompressionType.forId(
+                                                Math.floorMod(
+                                                        epoch + sequence,
+                                                        CompressionType.values().length)))
+                                .build(),
                         Math.max(0, producerId),
                         (short) Math.max(0, epoch),
                         sequence,

@@ -14,6 +14,8 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.message.EndTxnResponseData;
@@ -149,10 +151,11 @@ final class KafkaTransactor implements TransactionClient.Protocol {
     private Future<Boolean> produce(String topic, int partition, List<String> values) {
         int sequence =
                 sequences.merge(topic + partition, values.size(), Integer::sum) - values.size();
+        Header[] padding = {new RecordHeader(BatchTraffic.PADDING, new byte[0])};
         SimpleRecord[] records =
                 values.stream()
                         .map(value -> value.getBytes(StandardCharsets.UTF_8))
-                        .map(bytes -> new SimpleRecord(bytes, bytes))
+                        .map(bytes -> new SimpleRecord(sequence, bytes, bytes, padding))
                         .toArray(SimpleRecord[]::new);
         return call(
                         requests.produce(topic, partition, sequence, records),

@@ -20,6 +20,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -138,18 +139,23 @@ final class KafkaWriter implements RecordProducer.Route {
 
     Future<PartitionProduceResponse> send(
             KafkaLink link, RecordProducer.Batch batch, Numbers numbers) {
+        Compression codec = Compression.of(time.oneOf(List.of(CompressionType.values()))).build();
+        var request =
+                request(partition.topic, partition.index, encode(batch.records, numbers, codec));
+        return link.send(request, time.oneOf(List.of(7, 12)), ProduceResponseData.class)
+                .map(reply -> resultOf(batch, reply));
+    }
+
+    static ProduceRequestData request(String topic, int index, MemoryRecords records) {
         var data =
-                new ProduceRequestData.PartitionProduceData()
-                        .setIndex(partition.index)
-                        .setRecords(encode(batch, numbers));
+                new ProduceRequestData.PartitionProduceData().setIndex(index).setRecords(records);
         var request = new ProduceRequestData().setAcks((short) -1);
         request.topicData()
                 .add(
                         new ProduceRequestData.TopicProduceData()
-                                .setName(partition.topic)
+                                .setName(topic)
                                 .setPartitionData(List.of(data)));
-        return link.send(request, time.oneOf(List.of(7, 12)), ProduceResponseData.class)
-                .map(reply -> resultOf(batch, reply));
+        return request;
     }
 
     private PartitionProduceResponse resultOf(
@@ -169,19 +175,19 @@ final class KafkaWriter implements RecordProducer.Route {
         return result;
     }
 
-    private MemoryRecords encode(RecordProducer.Batch batch, Numbers numbers) {
+    static MemoryRecords encode(List<TopicRecord> records, Numbers numbers, Compression codec) {
         try (MemoryRecordsBuilder builder =
                 MemoryRecords.builder(
                         ByteBuffer.allocate(256),
                         RecordBatch.CURRENT_MAGIC_VALUE,
-                        time.chance(0.5) ? Compression.gzip().build() : Compression.NONE,
+                        codec,
                         TimestampType.CREATE_TIME,
                         0,
                         RecordBatch.NO_TIMESTAMP,
                         numbers.id(),
                         (short) numbers.epoch(),
                         numbers.sequence())) {
-            for (TopicRecord record : batch.records) {
+            for (TopicRecord record : records) {
                 builder.append(
                         record.timestampMillis(),
                         bytesOf(record.key()),

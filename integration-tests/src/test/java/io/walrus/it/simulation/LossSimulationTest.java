@@ -37,6 +37,7 @@ final class LossSimulationTest {
 
     private static void run(Timeline time, Script script) {
         Clients clients = script.clients;
+        script.cluster.batches.enable();
         script.cluster.levels.upgrade(
                 time.oneOf(List.of(FeatureLevel.RECOVERY, FeatureLevel.NEWEST)));
         List<Jobs> topics = List.of(new Jobs(clients, "single", 1), new Jobs(clients, "triple", 3));

@@ -16,6 +16,7 @@ import io.walrus.node.storage.write.LeasedWrites;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.FrameParser;
@@ -241,7 +242,11 @@ final class Node {
     }
 
     private void dispatch(Command command, boolean isPeer, Consumer<Reply> answer) {
-        if (cluster.servesWholeTopics && !isPeer && command.verb().group() != Verb.Group.APPEND) {
+        if (!isPeer && command instanceof BatchCommand.Append append) {
+            SessionlessRequests.appendBatch(plane(), member.view(), append, answer);
+        } else if (cluster.servesWholeTopics
+                && !isPeer
+                && command.verb().group() != Verb.Group.APPEND) {
             plane().verbs().answer(command, false, () -> true, answer);
         } else {
             SessionlessRequests.dispatch(plane(), command, isPeer, answer);
@@ -270,6 +275,7 @@ final class Node {
         Consumer<Reply> watched = isPeer ? answer : health().watch(command, answer);
         if (isPeer) {
             peerRequests.merge(command.verb(), 1, Integer::sum);
+            cluster.batches.sentByPeer(command);
             if (unknownToPeers.contains(command.verb())) {
                 answer.accept(new Reply.Err(ErrorCode.NO_COMMAND, "no such command"));
                 return Optional.empty();

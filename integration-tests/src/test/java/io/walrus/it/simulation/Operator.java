@@ -278,6 +278,7 @@ final class Operator implements AutoCloseable {
         PREVIEWED_REMOVAL,
         COMPACTION_ENDED_WITH_KEEP_UNREAD,
         COMPACTED_UNDER_CLUSTER_LIMIT,
+        WHOLE_BATCHES,
         /** One partition has compacted, aborted, open, trimmed and lost entries. */
         ALL_AT_ONCE
     }

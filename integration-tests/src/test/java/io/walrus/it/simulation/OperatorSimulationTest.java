@@ -113,7 +113,10 @@ final class OperatorSimulationTest {
     }
 
     private static void play(Operator operator, Path files, int count) {
-        var workload = new OperatorWorkload(operator);
+        BatchTraffic batches = operator.clients.cluster.batches;
+        batches.enable();
+        var kafka = new OperatorKafka(operator);
+        var workload = new OperatorWorkload(operator, kafka);
         var readers = new OperatorReaders(operator);
         var settings = new OperatorSettings(operator);
         List<Runnable> steps =
@@ -131,10 +134,17 @@ final class OperatorSimulationTest {
                 readers.addPartition();
             }
             operator.step(steps);
+            if (step % 5 == 4) {
+                kafka.consume();
+            }
             operator.reachIf(
                     operator.partitions.stream().anyMatch(OperatorSimulationTest::hasEverything),
                     Situation.ALL_AT_ONCE);
         }
+        operator.reachIf(
+                batches.observed.containsAll(
+                        List.of("forwarded plain", "fetched lz4", "fetched zstd")),
+                Situation.WHOLE_BATCHES);
         operator.step(List.of(workload::transact));
         workload.endTransactions();
         readers.replayLastEntries();

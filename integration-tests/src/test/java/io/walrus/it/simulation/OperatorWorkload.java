@@ -26,6 +26,7 @@ final class OperatorWorkload {
     private record Writer(ScriptedProducer producer, Map<PartitionModel, List<Slot>> open) {}
 
     private final Operator operator;
+    private final OperatorKafka kafka;
     private final Clients clients;
     private final Cluster cluster;
     private final Timeline time;
@@ -33,7 +34,8 @@ final class OperatorWorkload {
     private int records;
     private boolean hadLoss;
 
-    OperatorWorkload(Operator operator) {
+    OperatorWorkload(Operator operator, OperatorKafka kafka) {
+        this.kafka = kafka;
         this.operator = operator;
         this.clients = operator.clients;
         this.cluster = clients.cluster;
@@ -83,13 +85,15 @@ final class OperatorWorkload {
             batch.add(partition.append(newRecord(), State.COMMITTED, time.wallMillis()));
         }
         operator.note("append %s to %s".formatted(batch, partition.name));
-        clients.insist(
-                new RecordCommand.Append(
-                        partition.name,
-                        0,
-                        0,
-                        0,
-                        batch.stream().map(slot -> RecordFormat.encode(slot.record)).toList()));
+        if (!kafka.tryAppend(partition, batch)) {
+            clients.insist(
+                    new RecordCommand.Append(
+                            partition.name,
+                            0,
+                            0,
+                            0,
+                            batch.stream().map(slot -> RecordFormat.encode(slot.record)).toList()));
+        }
         time.runFor(2);
     }
 
@@ -144,7 +148,7 @@ final class OperatorWorkload {
         }
         String key = operator.oneOf(List.of("a", "b", "c", "d", "k" + records));
         return TopicRecord.of(key, operator.chance(0.15) ? null : value)
-                .withHeader("id", value)
+                .withHeader("id", records % 3 == 0 ? value + BatchTraffic.PADDING : value)
                 .withTimestamp(Instant.ofEpochMilli(records));
     }
 

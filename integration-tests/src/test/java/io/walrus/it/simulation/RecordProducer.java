@@ -75,7 +75,8 @@ final class RecordProducer {
         private static TopicRecord record(String key, int index) {
             return index % 3 == 2
                     ? TopicRecord.of(key, null)
-                    : TopicRecord.of(key, "v").withHeader("h", key);
+                    : TopicRecord.of(key, "v")
+                            .withHeader("h", index == 1 ? key + BatchTraffic.PADDING : key);
         }
 
         RecordCommand.Append request(String topic) {

@@ -13,6 +13,7 @@ import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -30,7 +31,12 @@ final class Simulation {
      * @param fingerprint the same for every run of a seed
      */
     record Result(
-            long seed, Setup setup, List<String> failures, int operations, long fingerprint) {}
+            long seed,
+            Setup setup,
+            List<String> failures,
+            int operations,
+            long fingerprint,
+            Set<String> batchEvents) {}
 
     private final Timeline time;
     private final Cluster cluster;
@@ -83,7 +89,8 @@ final class Simulation {
                 simulation.cluster.setup,
                 time.failures(),
                 simulation.clients.history.history().operations().size(),
-                time.fingerprint());
+                time.fingerprint(),
+                simulation.cluster.batches.observed);
     }
 
     private void run(
@@ -96,6 +103,7 @@ final class Simulation {
         if (isNew) {
             cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
         }
+        cluster.batches.enable();
         cluster.start();
         convergence.await();
         if (!isNew && (isCompacted || time.chance(0.5))) {
@@ -224,6 +232,7 @@ final class Simulation {
     private void useOrdinaryTopic() {
         TopicClients topic = topic("orders");
         clients.repeat(600, topic::appendOnce);
+        clients.repeat(1_500, topic::appendBatch);
         cluster.machines.forEach(node -> clients.repeat(600, () -> topic.follow(node)));
         clients.repeat(8_000, topic::roll);
         Workers group = group(topic.topic, false, time.oneOf(List.of(0, 1, 2)));

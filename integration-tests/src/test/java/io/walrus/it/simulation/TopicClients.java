@@ -56,6 +56,30 @@ final class TopicClients {
         return Future.all(replies);
     }
 
+    /** Appends a few entries atomically. */
+    Future<?> appendBatch() {
+        Clients.Session session = clients.connect();
+        List<Buffer> entries = new ArrayList<>();
+        List<HistoryRecorder.PutCall> calls = new ArrayList<>();
+        for (int left = time.between(2, 5); left > 0; left--) {
+            String value = clients.newValue();
+            entries.add(Buffer.buffer(value));
+            calls.add(history.put(session.client(), session.node(), topic, value));
+        }
+        return session.send(new Command.AppendBatch(topic, entries))
+                .onSuccess(reply -> recordBatch(calls, reply));
+    }
+
+    private void recordBatch(List<HistoryRecorder.PutCall> calls, Reply reply) {
+        for (int i = 0; i < calls.size(); i++) {
+            recordPut(
+                    calls.get(i),
+                    reply instanceof Reply.Place first
+                            ? new Reply.Place(first.segment(), first.offset() + i)
+                            : reply);
+        }
+    }
+
     private void recordPut(HistoryRecorder.PutCall call, Reply reply) {
         if (reply instanceof Reply.Place stored) {
             var place = new Place(stored.segment(), stored.offset());

@@ -21,6 +21,7 @@ final class TransactionSimulationTest {
                 3,
                 script -> {
                     script.cluster.levels.upgrade(FeatureLevel.NEWEST);
+                    script.cluster.batches.enable();
                     var workload =
                             new TransactionWorkload(
                                     script.clients, Optional.of(new KafkaPorts(script.cluster)));
@@ -34,6 +35,12 @@ final class TransactionSimulationTest {
                     workload.check();
 
                     assertThat(time.failures()).isEmpty();
+                    assertThat(script.cluster.batches.observed)
+                            .contains(
+                                    "forwarded transactional",
+                                    "read KAFKA",
+                                    "read RECORDS",
+                                    "fetched lz4");
                     var attempts = workload.checker.attempts();
                     for (String producer : List.of("cursor", "worker", "kafka-1", "kafka-2")) {
                         assertThat(attempts)

@@ -59,7 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
  * both topics, one of them in order by key. From 0.2.0 on, the cluster is at the release's highest
  * feature level, serves Kafka clients throughout, and is backed up by the other version's command.
  * With 0.2.0, transactions are refused until the level is raised. With 0.3.0, one stays open across
- * each restart, and a topic is compacted in each mix of versions.
+ * each restart, and each mix of versions compacts a topic and takes a compressed batch.
  *
  * <p>Nothing acknowledged is lost or stored twice, and order holds. While all nodes run, of
  * whatever version, every call succeeds; while one is away, calls fail in no other way than they
@@ -126,6 +126,9 @@ class RollingUpgradeTest {
                                     transactions.commitAndBeginNext()));
             var price = new AtomicInteger();
             awaitClients.add(() -> replacePrice(released, "price " + price.incrementAndGet()));
+            awaitOk("REGISTER " + BatchesAfterUpgrade.TOPIC);
+            var batches = new BatchesAfterUpgrade(new KafkaClients(nodes.kafkaBootstrapServers()));
+            awaitClients.add(() -> assertThat(batches.roundTripStaysCompressed()).isFalse());
 
             upgradeAndRollBack(Release.V0_3_0, released);
 
@@ -134,6 +137,8 @@ class RollingUpgradeTest {
             assertThat(cluster.ask(1, "UPGRADE 10")).startsWith("ERR UNSUPPORTED");
             upgrade(3);
             raiseTheLevelFrom(9);
+            await().atMost(WAIT).until(batches::roundTripStaysCompressed);
+            awaitValues(released, BatchesAfterUpgrade.TOPIC, batches.values());
             awaitValues(
                     released, TransactionsAfterUpgrade.TOPIC, transactions.commitAndBeginNext());
             run(released, "backup", dir.resolve("backup").toString());

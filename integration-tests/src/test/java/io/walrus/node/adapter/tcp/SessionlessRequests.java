@@ -1,12 +1,18 @@
 package io.walrus.node.adapter.tcp;
 
+import io.walrus.internal.WholeBatch;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -21,13 +27,34 @@ public final class SessionlessRequests {
             List<Command> appends,
             boolean isPeer,
             List<Consumer<Reply>> answers) {
-        new AppendBatcher(
-                        node.dataPlane(),
-                        isPeer,
-                        false,
-                        (index, reply) -> answers.get(index).accept(reply),
-                        Runnable::run)
-                .start(List.copyOf(appends));
+        batcher(node, isPeer, answers).start(List.copyOf(appends));
+    }
+
+    /**
+     * Serves a client's valid batch. Unlike a connection, it also keeps one whole that is too small
+     * to gain from compression.
+     */
+    public static void appendBatch(
+            DataPlaneWiring node,
+            ClusterMetadata view,
+            BatchCommand.Append append,
+            Consumer<Reply> answer) {
+        WholeBatch batch = WholeBatch.read(ByteBuffer.wrap(append.batch().getBytes()), 0);
+        List<ByteBuffer> payloads =
+                view.featureLevel() >= FeatureLevel.SAFEGUARDS
+                        ? BatchPayloads.of(batch)
+                        : batch.payloads(0);
+        batcher(node, false, List.of(answer)).sendBatch(append, batch.form(), payloads, 0);
+    }
+
+    private static AppendBatcher batcher(
+            DataPlaneWiring node, boolean isPeer, List<Consumer<Reply>> answers) {
+        return new AppendBatcher(
+                node.dataPlane(),
+                isPeer,
+                false,
+                (index, reply) -> answers.get(index).accept(reply),
+                Runnable::run);
     }
 
     /**
