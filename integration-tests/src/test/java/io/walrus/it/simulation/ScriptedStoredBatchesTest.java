@@ -12,14 +12,18 @@ import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Replicas store a batch as it was appended, and readers get its entries. */
 final class ScriptedStoredBatchesTest {
@@ -40,6 +44,48 @@ final class ScriptedStoredBatchesTest {
                     time.runFor(3_000);
                     assertCompressedAndReadable(script);
                 });
+    }
+
+    @Test
+    void replicasThatMissedBatchesGetThemCompressed() {
+        run(
+                script -> {
+                    script.clients.insist(
+                            new ConfigCommand(TOPIC, Map.of("compression.type", "uncompressed")));
+                    List<Machine> machines = script.replicas();
+                    append(script, 100);
+                    machines.get(2).cutPower();
+                    append(script, 300);
+                    machines.get(0).cutPower();
+                    machines.get(2).start();
+                    assertThat(time.runUntil(() -> script.segment(1).count().isPresent(), 60_000))
+                            .isTrue();
+                    machines.get(0).start();
+                    new Convergence(script.cluster).await();
+
+                    assertCompressedAndReadable(script);
+                    assertHasLogicalSize(script);
+                });
+    }
+
+    @Test
+    void backupRestoresTheEntriesOfABatchThatExceedsASegment(@TempDir Path dir) {
+        run(
+                script -> {
+                    append(script, 2_500);
+                    time.runFor(1_000);
+                    assertHasLogicalSize(script);
+                    append(script, 50);
+                    script.backUp(dir);
+                    script.deleteAndRestore(dir);
+
+                    assertThat(script.read(script.replicas().get(0))).isEqualTo(appended);
+                });
+    }
+
+    private void assertHasLogicalSize(Script script) {
+        long bytes = appended.stream().mapToLong(entry -> entry.length() + 5).sum();
+        assertThat(script.segment(1).size().orElseThrow().bytes()).isBetween(bytes, bytes + 200);
     }
 
     private void run(Consumer<Script> steps) {

@@ -460,7 +460,10 @@ public final class SegmentReads {
 
         @Override
         public boolean wantsMore() {
-            return count < entriesMax && next < end && skipsLeft > 0;
+            return count < entriesMax
+                    && next < end
+                    && skipsLeft > 0
+                    && (count == 0 || sink.bytesWanted() > 0);
         }
 
         @Override
