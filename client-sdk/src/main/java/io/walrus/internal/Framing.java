@@ -49,9 +49,11 @@ interface Framing {
         }
     }
 
+    /** Also lets this module use the class if its library is on the class path. */
     static boolean hasClass(String name) {
         try {
-            Class.forName(name, false, Framing.class.getClassLoader());
+            Class<?> found = Class.forName(name, false, Framing.class.getClassLoader());
+            Framing.class.getModule().addReads(found.getModule());
             return true;
         } catch (ClassNotFoundException | LinkageError absent) {
             return false;

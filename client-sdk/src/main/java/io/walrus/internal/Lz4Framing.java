@@ -43,6 +43,9 @@ record Lz4Framing(boolean prefersNative) implements Framing {
     /** A length of this value in a sequence's token continues in further bytes. */
     private static final int LONG_LENGTH = 15;
 
+    /** Such a byte with this value is followed by another. */
+    private static final int MORE = 255;
+
     private static final int MATCH_BYTES_MIN = 4;
     private static final int LAST_LITERALS_MIN = 5;
     private static final int LAST_MATCH_DISTANCE_MIN = 12;
@@ -97,17 +100,15 @@ record Lz4Framing(boolean prefersNative) implements Framing {
         int at = 0;
         for (int word = in.getInt(); word != 0; word = in.getInt()) {
             ByteBuffer block = take(in, word & ~UNCOMPRESSED);
-            long length = word < 0 ? block.limit() : checkedLength(block);
-            expect(length > 0 && length <= room - at, "a block that fits the batch");
-            expect(
-                    Math.max(length, block.limit()) <= blockBytesMax,
-                    "a block within the frame's limit");
+            expect(block.limit() <= blockBytesMax, "a block within the frame's limit");
+            int length = word < 0 ? block.limit() : checkedLength(block);
+            expect(length > 0 && length <= Math.min(blockBytesMax, room - at), "a block that fits");
             if (word < 0) {
                 block.get(to, at, block.limit());
             } else {
-                decompressBlock(block, to, at, (int) length);
+                decompressBlock(block, to, at, length);
             }
-            at += (int) length;
+            at += length;
             in.position(in.position() + ((flags & BLOCK_CHECKSUMS) == 0 ? 0 : Integer.BYTES));
         }
         expect(
@@ -153,22 +154,24 @@ record Lz4Framing(boolean prefersNative) implements Framing {
      * Returns the decompressed length of a block, and checks the two rules that only some decoders
      * enforce: no match has the offset 0, and none is close to the end.
      */
-    private static long checkedLength(ByteBuffer block) throws IOException {
+    private static int checkedLength(ByteBuffer block) throws IOException {
         byte[] bytes = block.array();
         int at = startOf(block);
         int end = at + block.limit();
-        long length = 0;
-        long match = 0;
+        int length = 0;
+        int match = 0;
         while (at < end) {
             int token = bytes[at++] & 0xff;
-            long literals = token >> 4;
-            for (boolean more = literals == LONG_LENGTH;
-                    more && at < end;
-                    more = bytes[at++] == -1) {
-                literals += bytes[at] & 0xff;
+            int literals = token >> 4;
+            if (literals == LONG_LENGTH) {
+                int rest = restOfLength(bytes, at, end);
+                literals += rest;
+                at += rest / MORE + 1;
             }
-            if (literals > end - at - Short.BYTES) {
-                expect(literals == end - at, "literals that end with their block");
+            if (literals >= end - at - Short.BYTES) {
+                expect(
+                        literals == end - at && (token & LONG_LENGTH) == 0,
+                        "literals that end their block");
                 expect(
                         match == 0
                                 || (literals >= LAST_LITERALS_MIN
@@ -176,16 +179,29 @@ record Lz4Framing(boolean prefersNative) implements Framing {
                         "no match close to the end of a block");
                 return length + literals;
             }
-            at += (int) literals + Short.BYTES;
+            at += literals + Short.BYTES;
             expect((bytes[at - 2] | bytes[at - 1]) != 0, "a match with an offset above 0");
-            match = token & LONG_LENGTH;
-            for (boolean more = match == LONG_LENGTH; more && at < end; more = bytes[at++] == -1) {
-                match += bytes[at] & 0xff;
+            // Long matches are too frequent and too irregular for a branch.
+            int extraBytes = ((token & LONG_LENGTH) + 1) >> 4;
+            int rest = bytes[at] & 0xff & -extraBytes;
+            if (rest == MORE) {
+                rest = restOfLength(bytes, at, end);
+                at += rest / MORE;
             }
-            match += MATCH_BYTES_MIN;
+            at += extraBytes;
+            match = MATCH_BYTES_MIN + (token & LONG_LENGTH) + rest;
             length += literals + match;
         }
         throw new IOException("expected a block that ends with literals");
+    }
+
+    private static int restOfLength(byte[] bytes, int start, int end) throws IOException {
+        for (int at = start; at < end; at++) {
+            if (bytes[at] != (byte) MORE) {
+                return (at - start) * MORE + (bytes[at] & 0xff);
+            }
+        }
+        throw new IOException("expected a length that ends within its block");
     }
 
     /** lz4-java uses Java code of its own if its native code does not load. */

@@ -95,7 +95,7 @@ record SnappyFraming(boolean prefersNative) implements Framing {
 
     /** Loads the native code when it is first needed. */
     private static final class Native {
-        static final boolean IS_USABLE = loads();
+        static final boolean IS_USABLE = Framing.hasClass("org.xerial.snappy.Snappy") && loads();
 
         private static boolean loads() {
             try {

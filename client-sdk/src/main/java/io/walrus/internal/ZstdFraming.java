@@ -12,6 +12,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.function.Consumer;
 import java.util.zip.DataFormatException;
 
 /**
@@ -22,11 +23,14 @@ import java.util.zip.DataFormatException;
 @SuppressWarnings("ByteBufferBackingArray") // startOf adds the offset of the array.
 record ZstdFraming(boolean prefersNative) implements Framing {
 
+    static final int COMPRESSED_BLOCK = 2;
+
     private static final int MAGIC = 0xfd2fb528;
     private static final int SINGLE_SEGMENT = 0x20;
     private static final int CHECKSUM = 0x04;
     private static final int RESERVED_OR_DICTIONARY = 0x1b;
     private static final int REPEATED_BYTE_BLOCK = 1;
+    private static final int COMPRESSED_BYTES_MIN = 3;
     private static final int BLOCK_BYTES_MAX = 128 << 10;
 
     /** Aircompressor supports no more, and the format does not require a decoder to. */
@@ -61,26 +65,38 @@ record ZstdFraming(boolean prefersNative) implements Framing {
     @Override
     public int decompress(ByteBuffer in, byte[] to, int room)
             throws IOException, DataFormatException {
-        checkFrame(in.duplicate().order(ByteOrder.LITTLE_ENDIAN));
+        checkFrame(in, block -> {});
         return usesNative()
                 ? ZstdLibrary.Calls.decompress(in.array(), startOf(in), in.limit(), to, 0, room)
                 : new ZstdDecompressor()
                         .decompress(in.array(), startOf(in), in.limit(), to, 0, room);
     }
 
-    /** Consumers keep only the window, whereas {@link #decompress} lets matches reach further. */
+    /** Each library accepts some damaged frames that the other refuses, so this needs both. */
     @Override
     public boolean isPortable(ByteBuffer in, ByteBuffer plain) throws IOException {
+        if (!usesNative() || !HAS_FALLBACK) {
+            return false;
+        }
+        var literals = new ZstdLiterals(in.limit());
+        checkFrame(in, literals::add);
+        return literals.areValid() && fitsWindow(in, plain);
+    }
+
+    /** Consumers keep only the window, whereas {@link #decompress} lets matches reach further. */
+    private static boolean fitsWindow(ByteBuffer in, ByteBuffer plain) throws IOException {
         return (in.get(Integer.BYTES) & SINGLE_SEGMENT) != 0
                 || Math.max(in.limit(), plain.limit()) <= windowBytes(in.get(Integer.BYTES + 1))
-                || (usesNative() && Streaming.yields(in, plain));
+                || Streaming.yields(in, plain);
     }
 
     private boolean usesNative() {
         return prefersNative && ZstdLibrary.isUsable();
     }
 
-    private static void checkFrame(ByteBuffer in) throws IOException {
+    private static void checkFrame(ByteBuffer frame, Consumer<ByteBuffer> compressedBlocks)
+            throws IOException {
+        ByteBuffer in = frame.duplicate().order(ByteOrder.LITTLE_ENDIAN);
         expect(in.getInt() == MAGIC, "the start of a frame");
         int flags = in.get() & 0xff;
         expect((flags & RESERVED_OR_DICTIONARY) == 0, "a frame without a dictionary");
@@ -94,7 +110,14 @@ record ZstdFraming(boolean prefersNative) implements Framing {
         do {
             block = (in.getShort() & 0xffff) | ((in.get() & 0xff) << 16);
             expect(block >> 3 <= BLOCK_BYTES_MAX, "a block of at most 128 KiB");
-            take(in, ((block >> 1) & 3) == REPEATED_BYTE_BLOCK ? 1 : block >> 3);
+            int type = (block >> 1) & 3;
+            ByteBuffer content = take(in, type == REPEATED_BYTE_BLOCK ? 1 : block >> 3);
+            if (type == COMPRESSED_BLOCK) {
+                expect(
+                        content.limit() >= COMPRESSED_BYTES_MIN,
+                        "a compressed block that is not empty");
+                compressedBlocks.accept(content);
+            }
         } while ((block & 1) == 0);
         expect(
                 in.remaining() == ((flags & CHECKSUM) == 0 ? 0 : Integer.BYTES),

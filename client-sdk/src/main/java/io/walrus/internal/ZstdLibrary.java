@@ -25,7 +25,8 @@ public final class ZstdLibrary {
     /** On blocks of JSON, level 3 saves almost no space and takes a quarter longer. */
     private static final int LEVEL = 1;
 
-    private static final boolean IS_USABLE = survivesRoundTrip();
+    private static final boolean IS_USABLE =
+            Framing.hasClass("com.github.luben.zstd.Zstd") && survivesRoundTrip();
 
     private ZstdLibrary() {}
 

@@ -4,8 +4,14 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.airlift.compress.zstd.ZstdDecompressor;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.ByteBuffer;
 import java.util.Random;
+import java.util.stream.Stream;
+import org.apache.commons.compress.compressors.lz4.BlockLZ4CompressorInputStream;
+import org.apache.commons.io.IOUtils;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -42,6 +48,48 @@ class BatchCodecTest {
         assertThatIllegalArgumentException().isThrownBy(() -> codec.decompress(once, 499));
         assertThatIllegalArgumentException().isThrownBy(() -> codec.decompress(once, 501));
         assertThatIllegalArgumentException().isThrownBy(() -> codec.decompress(twice, 500));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void decompressesWithoutTheNativeLibraries(BatchCodec codec) throws Exception {
+        try (var loader =
+                loaderOf(
+                        BatchCodec.class,
+                        BlockLZ4CompressorInputStream.class,
+                        IOUtils.class,
+                        ZstdDecompressor.class)) {
+            Class<?> type = loader.loadClass(BatchCodec.class.getName());
+            Object plain =
+                    type.getMethod("decompress", ByteBuffer.class, int.class)
+                            .invoke(
+                                    type.getEnumConstants()[codec.id()],
+                                    codec.compress(text(500)),
+                                    500);
+
+            assertThat(plain).isEqualTo(text(500));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void reportsThatItsLibrariesAreMissing(BatchCodec codec) throws Exception {
+        try (var loader = loaderOf(BatchCodec.class)) {
+            Class<?> type = loader.loadClass(BatchCodec.class.getName());
+            Object alone = type.getEnumConstants()[codec.id()];
+
+            assertThat(type.getMethod("canCompress").invoke(alone))
+                    .isEqualTo(type.getMethod("canDecompress").invoke(alone))
+                    .isEqualTo(codec.artifact().isEmpty());
+        }
+    }
+
+    private static URLClassLoader loaderOf(Class<?>... libraries) {
+        URL[] path =
+                Stream.of(libraries)
+                        .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
+                        .toArray(URL[]::new);
+        return new URLClassLoader(path, ClassLoader.getPlatformClassLoader());
     }
 
     /** The result does not start at the beginning of its array. */

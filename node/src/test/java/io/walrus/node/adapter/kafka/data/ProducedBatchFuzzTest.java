@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.fuzz.Corpus;
 import io.walrus.fuzz.Fuzzed;
+import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -39,6 +40,11 @@ final class ProducedBatchFuzzTest {
         } catch (ApiException refused) {
             assertThat(refused.getMessage()).isNotBlank();
             return;
+        }
+        if (batch.records() instanceof BatchPayloads whole) {
+            assertThat(whole).isEqualTo(Batches.produce(sent, Map.of(), false).records());
+            assertThat(Batches.recordsOf(MemoryRecords.readableRecords(whole.batch().kafkaBatch())))
+                    .isEqualTo(Batches.recordsOf(Batches.fetch(batch, 2 << 20)));
         }
         List<TopicRecord> stored = batch.records().stream().map(Batches::decode).toList();
         var again = new ArrayList<ByteBuffer>();
