@@ -79,6 +79,11 @@ public interface RecordSink {
         return false;
     }
 
+    /** Whether {@link #offerBatch} may decompress this batch, which can need a worker. */
+    default boolean decompresses(WholeBatch batch) {
+        return false;
+    }
+
     /** The read ends once the sink has taken this many entries. */
     default int entriesMax() {
         return Integer.MAX_VALUE;

@@ -438,6 +438,9 @@ public final class SegmentReads {
             if (batch.offsetCount() > end - offset || batch.count() > entriesMax - count) {
                 return Choice.EXPAND;
             }
+            if (sink.decompresses(batch) && !mayExpand(batch)) {
+                return Choice.STOP;
+            }
             Choice choice = sink.offerBatch(offset, appendedMillis, batch);
             if (choice == Choice.TAKE) {
                 next += batch.offsetCount();

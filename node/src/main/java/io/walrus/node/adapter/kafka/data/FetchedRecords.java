@@ -1,5 +1,7 @@
 package io.walrus.node.adapter.kafka.data;
 
+import static io.walrus.internal.KafkaRecordWriter.BATCH_HEADER_BYTES;
+
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.KafkaRecordWriter;
 import io.walrus.internal.WholeBatch;
@@ -20,8 +22,8 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 
 /**
  * Assembles the entries of one partition into Kafka record batches, straight from the log. A stored
- * batch is copied as it is if the consumer can read it, and other entries are encoded without
- * compression. Used by one thread at a time.
+ * batch is copied as it is if the consumer can read it, and otherwise gets lz4 or no codec. Other
+ * entries are encoded without compression. Used by one thread at a time.
  *
  * <p>A consumer continues after the last offset of a batch, even if that has no record. Holes after
  * the last record are therefore skipped by extending its batch, or with a {@link HolesReply}.
@@ -35,6 +37,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 final class FetchedRecords implements RecordSink {
 
     private static final ByteBuffer NONE = ByteBuffer.allocate(0);
+    private static final byte[] NO_BYTES = {};
 
     /**
      * Many consumers decompress a whole reply at once, so its records may be at most this many
@@ -66,6 +69,9 @@ final class FetchedRecords implements RecordSink {
     private Set<BatchCodec> codecs = Set.of();
     private int batchBytesMax;
 
+    /** Holds the records of a batch whose codec is being changed, during one read. */
+    private byte[] scratch = NO_BYTES;
+
     /** What highly compressed batches count beyond their length. */
     private int surchargeBytes;
 
@@ -79,6 +85,7 @@ final class FetchedRecords implements RecordSink {
     private int batchCount;
     private int batchAttributes;
     private boolean isBatchCopied;
+    private boolean isHeaderValid;
     private long baseTimestamp;
     private long maxTimestamp;
 
@@ -156,6 +163,7 @@ final class FetchedRecords implements RecordSink {
 
     /** Passes the holes at the end of a read, which may include whole segments. */
     void endReadAt(long topicOffset) {
+        scratch = NO_BYTES;
         if (topicOffset > nextOffset && epochs.applyAsInt(topicOffset - 1) != epoch) {
             endBatch();
         }
@@ -206,6 +214,7 @@ final class FetchedRecords implements RecordSink {
 
     /** A fetch is charged for its bytes, so it must not keep a much larger buffer on the heap. */
     void trim() {
+        scratch = NO_BYTES;
         if (!out.isDirect() && out.remaining() > out.position()) {
             out = ByteBuffer.allocate(out.position()).put(out.flip());
         }
@@ -253,7 +262,7 @@ final class FetchedRecords implements RecordSink {
     }
 
     private MemoryRecords emptyBatch() {
-        var header = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+        var header = ByteBuffer.allocate(BATCH_HEADER_BYTES);
         DefaultRecordBatch.writeEmptyHeader(
                 header,
                 RecordBatch.CURRENT_MAGIC_VALUE,
@@ -283,47 +292,100 @@ final class FetchedRecords implements RecordSink {
     }
 
     @Override
+    public boolean decompresses(WholeBatch batch) {
+        return !relays(batch.codec()) && suits(batch);
+    }
+
+    @Override
     public Choice offerBatch(long offset, long appendedMillis, WholeBatch batch) {
         long topicOffset = segmentOffset + offset;
         if (topicOffset >= endOffset) {
             return Choice.STOP;
         }
-        if (!relays(batch.codec())
-                || !batch.hasKafkaBatch()
-                || topicOffset + batch.offsetCount() > endOffset) {
+        if (!suits(batch) || topicOffset + batch.offsetCount() > endOffset) {
             return Choice.EXPAND;
         }
         ByteBuffer stored = batch.kafkaBatch();
-        if (stored.get(stored.position() + BASE_TIMESTAMP_AT) < 0) {
-            return Choice.EXPAND;
-        }
-        int length = stored.remaining();
-        int charged = Math.max(length, batch.plainBytes() / EXPANSION_MAX);
-        if (charged > roomBytes()) {
-            if (isFirst() || charged > batchBytesMax) {
+        BatchCodec codec = codecFor(batch);
+        int needed =
+                codec == batch.codec()
+                        ? chargeFor(batch, stored.remaining())
+                        : recodedBytesMax(batch);
+        if (needed > roomBytes()) {
+            if (isFirst() || needed > batchBytesMax) {
                 return Choice.EXPAND;
             }
             // Filling the reply would make the next fetch start inside the batch.
             isFull = true;
             return Choice.STOP;
         }
+        ByteBuffer body = stored.slice(BATCH_HEADER_BYTES, stored.limit() - BATCH_HEADER_BYTES);
+        if (codec != batch.codec()) {
+            try {
+                body =
+                        codec.compress(
+                                batch.codec()
+                                        .decompress(body, batch.plainBytes(), this::scratchFor));
+            } catch (IllegalArgumentException malformed) {
+                // The log reports the damage when it expands the batch.
+                return Choice.EXPAND;
+            }
+        }
+        copyBatch(topicOffset, batch, codec, body);
+        // The next batch would probably not fit, so it is not worth reading.
+        isFull = nextOffset < endOffset && roomBytes() < needed;
+        return Choice.TAKE;
+    }
+
+    /** A negative base timestamp is ruled out as in {@link #endBatchUnlessItSuits}. */
+    private boolean suits(WholeBatch batch) {
+        return !codecs.isEmpty()
+                && batch.hasKafkaBatch()
+                && batch.kafkaBatch().getLong(BASE_TIMESTAMP_AT) >= 0;
+    }
+
+    private BatchCodec codecFor(WholeBatch batch) {
+        if (relays(batch.codec())) {
+            return batch.codec();
+        }
+        return relays(BatchCodec.LZ4) && BatchCodec.LZ4.canCompress()
+                ? BatchCodec.LZ4
+                : BatchCodec.NONE;
+    }
+
+    private static int chargeFor(WholeBatch batch, int length) {
+        return Math.max(length, batch.plainBytes() / EXPANSION_MAX);
+    }
+
+    /** At worst, lz4 adds 15 bytes, and 4 more for every 64 KiB. */
+    private static int recodedBytesMax(WholeBatch batch) {
+        return BATCH_HEADER_BYTES + batch.plainBytes() + 15 + (batch.plainBytes() >> 14);
+    }
+
+    private byte[] scratchFor(int bytes) {
+        if (scratch.length < bytes) {
+            scratch = new byte[bytes + bytes / 8];
+        }
+        return scratch;
+    }
+
+    private void copyBatch(long topicOffset, WholeBatch batch, BatchCodec codec, ByteBuffer body) {
         endBatch();
         nextOffset = topicOffset;
+        int length = BATCH_HEADER_BYTES + body.remaining();
         ensureCapacity(length, length / batch.offsetCount());
         batchOffset = topicOffset;
         batchStart = out.position();
         batchCount = batch.count();
+        batchAttributes = codec.id();
         isBatchCopied = true;
-        batchAttributes = batch.codec().id();
-        out.put(batchStart, stored, stored.position(), length).position(batchStart + length);
+        isHeaderValid = codec == batch.codec();
+        out.put(batch.kafkaBatch().limit(BATCH_HEADER_BYTES)).put(body);
         baseTimestamp = out.getLong(batchStart + BASE_TIMESTAMP_AT);
         maxTimestamp = out.getLong(batchStart + MAX_TIMESTAMP_AT);
-        surchargeBytes += charged - length;
+        surchargeBytes += chargeFor(batch, length) - length;
         nextOffset += batch.offsetCount();
         recordsEnd = nextOffset;
-        // The next batch would probably not fit, so it is not worth reading.
-        isFull = nextOffset < endOffset && roomBytes() < charged;
-        return Choice.TAKE;
     }
 
     @Override
@@ -374,7 +436,7 @@ final class FetchedRecords implements RecordSink {
     }
 
     private boolean makeRoom(int recordBytes, long timestamp) {
-        int needed = recordBytes + (batchCount == 0 ? DefaultRecordBatch.RECORD_BATCH_OVERHEAD : 0);
+        int needed = recordBytes + (batchCount == 0 ? BATCH_HEADER_BYTES : 0);
 
         boolean isFirst = isFirst();
         if (isFirst && needed > firstBytesMax) {
@@ -389,7 +451,7 @@ final class FetchedRecords implements RecordSink {
         if (batchCount == 0) {
             batchOffset = nextOffset;
             batchStart = out.position();
-            out.position(batchStart + DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+            out.position(batchStart + BATCH_HEADER_BYTES);
             batchAttributes =
                     batchType == TimestampType.LOG_APPEND_TIME
                             ? KafkaRecordWriter.LOG_APPEND_TIME
@@ -429,7 +491,7 @@ final class FetchedRecords implements RecordSink {
         }
         int lastOffsetDelta =
                 (int) ((endsWithMarker() ? recordsEnd : nextOffset) - 1 - batchOffset);
-        if (!isBatchCopied || batchOffset + lastOffsetDelta >= recordsEnd) {
+        if (!isHeaderValid || batchOffset + lastOffsetDelta >= recordsEnd) {
             KafkaRecordWriter.writeBatchHeader(
                     out.slice(batchStart, out.position() - batchStart),
                     batchAttributes,
@@ -441,5 +503,6 @@ final class FetchedRecords implements RecordSink {
         KafkaRecordWriter.placeBatch(out, batchStart, batchOffset, epoch);
         batchCount = 0;
         isBatchCopied = false;
+        isHeaderValid = false;
     }
 }

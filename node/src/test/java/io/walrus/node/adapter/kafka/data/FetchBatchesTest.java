@@ -50,10 +50,10 @@ final class FetchBatchesTest {
         "apache-kafka-java, 12, producer, gzip snappy lz4 zstd",
         "apache-kafka-java, 12, uncompressed, ''",
         "confluent-kafka-python, 12, lz4, gzip snappy lz4 zstd",
-        "sarama, 9, zstd, gzip snappy lz4",
-        "librdkafka, 11, producer, snappy lz4",
-        "librdkafka, 11, zstd, snappy lz4 zstd",
-        "kafka-python, 11, lz4, lz4",
+        "sarama, 9, zstd, gzip snappy lz4 lz4",
+        "librdkafka, 11, producer, lz4 snappy lz4 lz4",
+        "librdkafka, 11, zstd, lz4 snappy lz4 zstd",
+        "kafka-python, 11, lz4, lz4 lz4 lz4 lz4",
         "'', 10, producer, ''",
         "'', 10, zstd, zstd",
         "'', 11, lz4, ''",
@@ -106,6 +106,7 @@ final class FetchBatchesTest {
         Awaitility.await().until(() -> codecsOf(fetch(java, 12, 0, ROOMY)).contains("zstd"));
 
         assertThat(codecsOf(fetch(connect(""), 11, 0, ROOMY))).containsOnly("none");
+        assertThat(codecsOf(fetch(connect("librdkafka"), 11, 0, ROOMY))).containsOnly("lz4");
         assertJavaConsumerReads(40 * BATCH_RECORDS);
     }
 
