@@ -1,6 +1,7 @@
 package io.walrus.wal.commit;
 
 import io.walrus.wal.WalException;
+import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.JournalRecord;
 import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.health.LogHealth;
@@ -14,7 +15,9 @@ import io.walrus.wal.thread.SpinGate;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -172,12 +175,13 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     }
 
     private void makeDurable(PendingCommit oldest) throws IOException {
+        List<PendingCommit> writes = closeWrites(oldest);
         syncer.syncCatalog();
         // First, because a journaled frame may follow its topic's frames in a shared log.
-        Predicate<Stream> isSynced = syncInPlace(oldest);
+        Predicate<Stream> isSynced = syncInPlace(writes);
         boolean journaled = false;
-        for (PendingCommit at = oldest; at != null; at = at.next) {
-            if (at.file == null ? at.slot >= 0 : !isSynced.test(at.stream)) {
+        for (PendingCommit at : writes) {
+            if (at.file == null || !isSynced.test(at.stream)) {
                 add(at);
                 journaled = true;
             }
@@ -187,10 +191,24 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
         }
     }
 
-    /** Syncs the streams whose frames should skip the journal, and returns which those are. */
-    private Predicate<Stream> syncInPlace(PendingCommit oldest) throws IOException {
-        long bytes = 0;
+    /** Returns the commits that have frames or a cursor, and lets no further frame join them. */
+    private static List<PendingCommit> closeWrites(PendingCommit oldest) {
+        List<PendingCommit> writes = new ArrayList<>();
         for (PendingCommit at = oldest; at != null; at = at.next) {
+            if (at.run != null) {
+                at.run.close(at);
+            }
+            if (at.file != null || at.slot >= 0) {
+                writes.add(at);
+            }
+        }
+        return writes;
+    }
+
+    /** Syncs the streams whose frames should skip the journal, and returns which those are. */
+    private Predicate<Stream> syncInPlace(List<PendingCommit> writes) throws IOException {
+        long bytes = 0;
+        for (PendingCommit at : writes) {
             if (at.file != null) {
                 if (!JournalRecord.holds(at.frameBytes)) {
                     syncer.syncAll();
@@ -202,16 +220,16 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
         if (bytes < IN_PLACE_BYTES_MIN || syncer.isSyncingManyStreams()) {
             return stream -> false;
         }
-        Set<Stream> heavy = heavyStreams(oldest);
+        Set<Stream> heavy = heavyStreams(writes);
         if (!heavy.isEmpty()) {
             syncer.syncBusyStreams(heavy);
         }
         return heavy::contains;
     }
 
-    private static Set<Stream> heavyStreams(PendingCommit oldest) {
+    private static Set<Stream> heavyStreams(List<PendingCommit> writes) {
         Map<Stream, long[]> bytes = new LinkedHashMap<>();
-        for (PendingCommit at = oldest; at != null; at = at.next) {
+        for (PendingCommit at : writes) {
             if (at.file != null) {
                 bytes.computeIfAbsent(at.stream, stream -> new long[1])[0] += at.frameBytes;
             }
@@ -221,7 +239,22 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     }
 
     private void add(PendingCommit pending) throws IOException {
-        int padded = JournalRecord.padded(pending.frameBytes);
+        if (pending.run == null) {
+            add(pending, 0, pending.frameBytes);
+            return;
+        }
+        for (int from = 0; from < pending.frameBytes; ) {
+            int frameBytes = FrameFormat.frameBytes(pending.frame, pending.at + from);
+            add(pending, from, frameBytes);
+            from += FrameFormat.padded(frameBytes);
+        }
+    }
+
+    /**
+     * Adds one record, for a cursor or for the frame that starts this far into a commit's bytes.
+     */
+    private void add(PendingCommit pending, int from, int frameBytes) throws IOException {
+        int padded = JournalRecord.padded(frameBytes);
         if (padded > buffer.remaining() && buffer.capacity() < BUFFER_BYTES) {
             buffer = LittleEndian.allocateDirect(BUFFER_BYTES).put(buffer.flip());
             view = buffer.duplicate();
@@ -234,12 +267,12 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
             journal.rotate(syncer);
         }
         int at = buffer.position();
-        recordOf(pending).write(buffer, view, at, journal.salt(), crc);
+        recordOf(pending, from, frameBytes).write(buffer, view, at, journal.salt(), crc);
         if (pending.file != null) {
             buffer.put(
-                    at + JournalRecord.HEADER_BYTES, pending.frame, pending.at, pending.frameBytes);
+                    at + JournalRecord.HEADER_BYTES, pending.frame, pending.at + from, frameBytes);
         }
-        zeroPadding(at + JournalRecord.HEADER_BYTES + pending.frameBytes, at + padded);
+        zeroPadding(at + JournalRecord.HEADER_BYTES + frameBytes, at + padded);
         buffer.position(at + padded);
     }
 
@@ -249,7 +282,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
         }
     }
 
-    private JournalRecord recordOf(PendingCommit pending) {
+    private JournalRecord recordOf(PendingCommit pending, int from, int frameBytes) {
         return pending.file == null
                 ? JournalRecord.cursor(
                         journal.groupStart(),
@@ -259,10 +292,10 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
                 : JournalRecord.frame(
                         journal.groupStart(),
                         pending.file.header(),
-                        pending.position,
+                        pending.position + from,
                         pending.frame,
-                        pending.at,
-                        pending.frameBytes);
+                        pending.at + from,
+                        frameBytes);
     }
 
     private void writeBuffer() throws IOException {

@@ -78,6 +78,11 @@ public record SharedIndex(int seq, long from, long to, List<Item> items) {
             encoded.putInt(at + 32, position).putInt(at + 36, bodyBytes).putLong(at + 40, offset);
         }
 
+        /** Removes all items, and keeps their memory for the next file. */
+        public void clear() {
+            count = 0;
+        }
+
         public int count() {
             return count;
         }

@@ -32,6 +32,9 @@ public final class PendingCommit {
 
     public int at;
 
+    /** Null unless a shared log may add further frames to this commit. */
+    public FrameRun run;
+
     /** What readers may see once this is durable. */
     public long endOffset;
 

@@ -42,7 +42,7 @@ public final class SharedLog {
     private SharedFiles.@Nullable Usage current;
 
     /** The records of the current file. */
-    private SharedIndex.Items items = new SharedIndex.Items();
+    private final SharedIndex.Items items = new SharedIndex.Items();
 
     private int indexedItems;
     private long indexedTo;
@@ -67,7 +67,7 @@ public final class SharedLog {
         StreamFile last = stream.chain().last();
         if (last != null) {
             current = files.of(last);
-            items = new SharedIndex.Items();
+            items.clear();
             found.forEach(
                     item ->
                             items.add(
@@ -170,7 +170,7 @@ public final class SharedLog {
         }
         // The file is about to be deleted, so it needs no index.
         current = null;
-        items = new SharedIndex.Items();
+        items.clear();
         indexedItems = 0;
         return true;
     }
@@ -221,7 +221,7 @@ public final class SharedLog {
             }
         }
         current = files.of(file);
-        items = new SharedIndex.Items();
+        items.clear();
         indexedItems = 0;
         indexedTo = file.firstOffset();
         onNewFile.run();

@@ -57,6 +57,10 @@ public final class Stream implements FileIo.Ends {
 
     private ByteBuffer viewed;
     private ByteBuffer view;
+
+    /** The latest commit of a shared log. */
+    private FrameRun run;
+
     private long entriesAcked;
     private long bytesAcked;
 
@@ -223,11 +227,20 @@ public final class Stream implements FileIo.Ends {
                         ? engine.reserve().lend(() -> writeFrame(body))
                         : writeFrame(body);
         if (engine.acks().isJournaled()) {
-            submit(PendingCommit.async(this, null), file, body);
+            submitInRun(file, body);
         } else {
             acked(nextOffset, body.count(), body.payloadBytes());
         }
         return file;
+    }
+
+    private void submitInRun(StreamFile file, FrameBody body) {
+        if (run == null || !run.extend(file, viewed, FrameFormat.HEADER_BYTES + body.bytes())) {
+            PendingCommit pending = describe(PendingCommit.async(this, null), file, body);
+            run = file.bytes().keepsReservedBytes() ? new FrameRun(pending) : null;
+            pending.run = run;
+            engine.acks().submit(pending);
+        }
     }
 
     private StreamFile writeFrame(FrameBody body) {
@@ -420,6 +433,11 @@ public final class Stream implements FileIo.Ends {
     }
 
     private PendingCommit submit(PendingCommit pending, StreamFile file, FrameBody body) {
+        engine.acks().submit(describe(pending, file, body));
+        return pending;
+    }
+
+    private PendingCommit describe(PendingCommit pending, StreamFile file, FrameBody body) {
         if (file.isShared()) {
             pending.frameBytes = FrameFormat.HEADER_BYTES + body.bytes();
         } else {
@@ -429,7 +447,6 @@ public final class Stream implements FileIo.Ends {
         pending.count = body.count();
         pending.payloadBytes = body.payloadBytes();
         pending.result = nextOffset - body.count();
-        engine.acks().submit(pending);
         return pending;
     }
 
