@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.WholeBatch;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.copy.PackJob;
 import io.walrus.node.storage.copy.SegmentSizes;
 import io.walrus.node.storage.engine.AppendOutcome;
@@ -42,6 +43,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
@@ -188,6 +190,18 @@ final class StoredBatchesTest {
         assertThat(job.state()).isEqualTo(PackJob.State.PACKED);
         assertSameSize();
         assertThat(read(0, 600)).isEqualTo(singles(0, 600));
+    }
+
+    @Test
+    void recordedSizeReplacesTheTallyAndTheScan() {
+        append(batch(0, 10));
+        var savings = store.replicas().savings();
+        var recorded = new SegmentSize(10, wal.usedBytes(streamOf(SEGMENT)) + 7, 0, 0);
+        savings.recordedSizes(segment -> Optional.of(recorded));
+        for (int number = 1; number < 100; number++) {
+            savings.written(TWIN.topic().segment(number), 0, singles(0, 1));
+        }
+        assertThat(savings.known(SEGMENT)).hasValue(7);
     }
 
     @Test

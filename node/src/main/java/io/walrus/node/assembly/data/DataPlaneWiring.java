@@ -427,6 +427,10 @@ public final class DataPlaneWiring {
         store.replicas()
                 .savings()
                 .whenAllowed(() -> metadata.view().featureLevel() >= FeatureLevel.SAFEGUARDS);
+        store.replicas()
+                .savings()
+                .recordedSizes(
+                        segment -> segment.knownIn(metadata.view()).flatMap(SegmentMetadata::size));
         store.reads().checkpoints(this::checkpointOf);
         store.writers()
                 .whenAcked(

@@ -88,7 +88,13 @@ final class TimedEntry {
             if (isPack(item)) {
                 var stored = new ArrayList<ByteBuffer>();
                 unpack(Payloads.viewOf(item, COUNT_AT), stored, COUNT_MAX - items.size());
-                stored.forEach(entry -> items.add(write(item.getLong(0), entry)));
+                for (int i = 0; i < stored.size(); i++) {
+                    boolean isRepeated = i > 0 && stored.get(i).equals(stored.get(i - 1));
+                    items.add(
+                            isRepeated
+                                    ? items.get(items.size() - 1)
+                                    : write(item.getLong(0), stored.get(i)));
+                }
             } else {
                 items.add(item);
             }

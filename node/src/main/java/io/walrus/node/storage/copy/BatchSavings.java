@@ -2,6 +2,7 @@ package io.walrus.node.storage.copy;
 
 import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
+import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.engine.HeldStreams;
 import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.format.EntryHeader;
@@ -13,15 +14,17 @@ import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * Counts how many more bytes each segment that is not packed would use if its batches were
  * expanded. Sizes and their limits therefore do not depend on how a producer compresses. Writers
  * report what they store, and what an earlier process stored is scanned once, without
- * decompression. Thread-safe.
+ * decompression, unless the metadata has its size. Thread-safe.
  */
 public final class BatchSavings {
 
@@ -37,9 +40,14 @@ public final class BatchSavings {
         }
     }
 
+    private static final int SWEEP_TALLIES_MIN = 64;
+
     private final Wal wal;
     private final Map<StoredSegment, Tally> tallies = new ConcurrentHashMap<>();
     private volatile BooleanSupplier areBatchesAllowed = () -> true;
+    private volatile Function<StoredSegment, Optional<SegmentSize>> recordedSizes =
+            segment -> Optional.empty();
+    private volatile int sweepAtTallies = SWEEP_TALLIES_MIN;
 
     BatchSavings(Wal wal) {
         this.wal = wal;
@@ -50,6 +58,11 @@ public final class BatchSavings {
         areBatchesAllowed = source;
     }
 
+    /** Sets who knows the sizes that were recorded with seals. */
+    public void recordedSizes(Function<StoredSegment, Optional<SegmentSize>> source) {
+        recordedSizes = source;
+    }
+
     /** Reports a write that the log has accepted. Does not block. */
     public void written(StoredSegment segment, long offset, List<ByteBuffer> entries) {
         var sum = new Sum(offset);
@@ -58,12 +71,25 @@ public final class BatchSavings {
         }
         long bytes = sum.bytes;
         if (offset == 0) {
+            sweepIfDue();
             tallies.put(segment, new Tally(bytes, 0, false));
         } else if (bytes != 0) {
             tallies.compute(
                     segment,
                     (same, known) ->
                             plus(known == null ? Tally.from(offset) : known, offset, bytes));
+        }
+    }
+
+    /** Keeps the tallies from growing with history. The cost per new segment is constant. */
+    private void sweepIfDue() {
+        if (tallies.size() >= sweepAtTallies) {
+            tallies.keySet()
+                    .removeIf(
+                            segment ->
+                                    !wal.exists(streamOf(segment))
+                                            || recordedSizes.apply(segment).isPresent());
+            sweepAtTallies = SWEEP_TALLIES_MIN + 2 * tallies.size();
         }
     }
 
@@ -79,14 +105,23 @@ public final class BatchSavings {
         if (tally != null && !tally.needsScan()) {
             return OptionalLong.of(tally.bytes());
         }
-        return tally != null || areBatchesAllowed.getAsBoolean()
-                ? OptionalLong.empty()
-                : OptionalLong.of(0);
+        if (tally == null && !areBatchesAllowed()) {
+            return OptionalLong.of(0);
+        }
+        String stream = streamOf(segment);
+        return recordedSizes
+                .apply(segment)
+                .filter(size -> size.entries() <= HeldStreams.measure(wal, stream, wal::endOffset))
+                .map(
+                        size ->
+                                OptionalLong.of(
+                                        size.bytes()
+                                                - HeldStreams.measure(wal, stream, wal::usedBytes)))
+                .orElse(OptionalLong.empty());
     }
 
-    /** Whether {@link #of} has counted, and not relied on a view that may be out of date. */
-    boolean isCounted(StoredSegment segment) {
-        return tallies.containsKey(segment);
+    boolean areBatchesAllowed() {
+        return areBatchesAllowed.getAsBoolean();
     }
 
     /** Whether {@link #of} would have to read much. Does not block. */
@@ -102,6 +137,7 @@ public final class BatchSavings {
     }
 
     private long complete(StoredSegment segment) {
+        sweepIfDue();
         String stream = streamOf(segment);
         long end =
                 tallies.computeIfAbsent(segment, first -> Tally.from(wal.endOffset(stream)))

@@ -30,6 +30,7 @@ public final class SegmentSizes {
     private final StoredLog log;
     private final ReplicaStore replicas;
     private final Map<StoredSegment, SegmentSize> measured = new ConcurrentHashMap<>();
+    private volatile boolean countsBatches;
 
     public SegmentSizes(Wal wal, StoredLog log, ReplicaStore replicas) {
         this.log = log;
@@ -67,6 +68,11 @@ public final class SegmentSizes {
 
     /** Measures the first entries of a segment; empty if they are missing or unreadable here. */
     public Optional<SegmentSize> of(StoredSegment segment, long readable) {
+        if (!countsBatches && replicas.savings().areBatchesAllowed()) {
+            // A follower may have stored batches before its view reached their level.
+            measured.clear();
+            countsBatches = true;
+        }
         SegmentSize known = measured.get(segment);
         if (known != null && known.entries() == readable) {
             return Optional.of(known);
@@ -93,9 +99,7 @@ public final class SegmentSizes {
                                 segment,
                                 () -> measureOriginal(segment, readable),
                                 PackedSegment::size);
-        if (replicas.savings().isCounted(segment) || replicas.hasOnlyBlocks(segment)) {
-            measured.put(segment, size);
-        }
+        measured.put(segment, size);
         return Optional.of(size);
     }
 

@@ -9,14 +9,19 @@ import io.walrus.fuzz.Fuzzed;
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.WholeBatch;
 import io.walrus.node.segment.replica.ReplicaRequests.Chunk;
+import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredBatch;
+import io.walrus.node.storage.format.StoredTopic;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class TimedEntryTest {
 
@@ -38,6 +43,32 @@ final class TimedEntryTest {
         Chunk reply = TimedEntry.packPlaceholders(chunk);
         assertThat(reply.items()).hasSize(2);
         assertThat(TimedEntry.unpackPlaceholders(reply)).isEqualTo(chunk);
+    }
+
+    @Test
+    void largestBatchesAreReadAndSentOneAtATime(@TempDir Path dir) {
+        int count = 200_000;
+        var batch =
+                WholeBatch.of(
+                        Collections.nCopies(count, ByteBuffer.allocate(0)), false, BatchCodec.GZIP);
+        var stored = new ArrayList<ByteBuffer>();
+        StoredBatch.addTo(stored, BatchPayloads.of(batch), ProducerSequence.NONE, 0);
+        var segment = new StoredTopic("orders", 1).segment(1);
+        try (var open = OpenStore.in(dir, Runnable::run)) {
+            var replicas = open.store().replicas();
+            for (long offset = 0; offset < 2L * count; offset += count) {
+                replicas.store(segment, offset, stored, Instant.ofEpochMilli(7))
+                        .toCompletableFuture()
+                        .join();
+            }
+            var caughtUp = replicas.raw(segment, 0, 16 << 20).toCompletableFuture().join();
+            assertThat(TimedEntry.byTime(TimedEntry.writeAll(caughtUp)).get(0).entries())
+                    .hasSize(count);
+            Chunk copied =
+                    TimedEntry.read(replicas, segment, 0, 16 << 20).toCompletableFuture().join();
+            assertThat(TimedEntry.unpackPlaceholders(TimedEntry.packPlaceholders(copied)).items())
+                    .hasSize(count);
+        }
     }
 
     @Test
