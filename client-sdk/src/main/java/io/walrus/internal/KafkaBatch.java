@@ -92,8 +92,28 @@ public record KafkaBatch(
      * true maximum timestamp.
      */
     public ByteBuffer encode(int roomBytes) {
-        ByteBuffer encoded = sent.encode(roomBytes);
-        ByteBuffer batch = encoded.slice(roomBytes + WholeBatch.HEAD_BYTES, sent.data().limit());
+        return normalized(sent.encode(roomBytes));
+    }
+
+    /**
+     * Like {@link #encode}, but may overwrite the batch's header and the bytes before it in its
+     * array, instead of making a copy. It does that only if the batch nearly fills the array, all
+     * of which stays in memory with the result.
+     */
+    public ByteBuffer encodeInPlace(int roomBytes) {
+        ByteBuffer data = sent.data();
+        int start = data.hasArray() ? data.arrayOffset() - WholeBatch.HEAD_BYTES - roomBytes : -1;
+        if (start < 0 || data.array().length > data.limit() + data.limit() / 8) {
+            return encode(roomBytes);
+        }
+        ByteBuffer encoded =
+                ByteBuffer.wrap(data.array()).slice(start, roomBytes + sent.encodedBytes());
+        return normalized(sent.writeHead(encoded.position(roomBytes)).position(roomBytes));
+    }
+
+    private ByteBuffer normalized(ByteBuffer encoded) {
+        ByteBuffer batch =
+                encoded.slice(encoded.position() + WholeBatch.HEAD_BYTES, sent.data().limit());
         KafkaRecordWriter.writeBatchHeader(
                 batch,
                 sent.codec().id(),

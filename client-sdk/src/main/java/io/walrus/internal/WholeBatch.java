@@ -115,15 +115,16 @@ public record WholeBatch(
 
     /** Returns a copy in the encoded form, with this many unused bytes before its position. */
     public ByteBuffer encode(int roomBytes) {
-        return ByteBuffer.allocate(roomBytes + encodedBytes())
-                .position(roomBytes)
-                .put((byte) Form.BY_CODE.indexOf(form))
+        ByteBuffer out = ByteBuffer.allocate(roomBytes + encodedBytes()).position(roomBytes);
+        return writeHead(out).put(data.duplicate()).position(roomBytes);
+    }
+
+    ByteBuffer writeHead(ByteBuffer out) {
+        return out.put((byte) Form.BY_CODE.indexOf(form))
                 .put((byte) codec.id())
                 .putInt(count)
                 .putInt(plainBytes)
-                .putInt(payloadBytes)
-                .put(data.duplicate())
-                .position(roomBytes);
+                .putInt(payloadBytes);
     }
 
     /** The number of offsets from its first entry to its last, including any holes. */

@@ -58,15 +58,18 @@ final class KafkaWarmUp {
                                     4,
                                     InitProducerIdResponseData.class)
                             .producerId();
+            int offset = 0;
             for (int turn = 0; goesOn.test(turn); turn++) {
-                int offset = turn * RECORDS_PER_BATCH;
+                // A lone record is converted, and a full batch is stored whole.
+                int count = turn % 4 == 3 ? 1 : RECORDS_PER_BATCH;
                 Compression codec = turn % 4 == 1 ? Compression.lz4().build() : Compression.NONE;
                 consumer.send(fetch(topicId, offset), FETCH_VERSION);
                 ProduceResponseData stored =
                         producer.call(
-                                produce(topic, batch(codec, producerId, offset)),
+                                produce(topic, batch(codec, producerId, offset, count)),
                                 PRODUCE_VERSION,
                                 ProduceResponseData.class);
+                offset += count;
                 check(stored.responses().iterator().next().partitionResponses().get(0).errorCode());
                 check(
                         consumer.receive(FetchResponseData.class)
@@ -90,8 +93,9 @@ final class KafkaWarmUp {
         check(client.call(login, 2, SaslAuthenticateResponseData.class).errorCode());
     }
 
-    private static MemoryRecords batch(Compression codec, long producerId, int sequence) {
-        var records = new SimpleRecord[RECORDS_PER_BATCH];
+    private static MemoryRecords batch(
+            Compression codec, long producerId, int sequence, int count) {
+        var records = new SimpleRecord[count];
         Arrays.setAll(
                 records,
                 i ->

@@ -42,7 +42,6 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -270,7 +269,7 @@ final class Produce {
                                     .store(
                                             partition,
                                             inTransaction(
-                                                    requestOf(batch, partition), measured.batch()));
+                                                    requestOf(batch, partition), batch.sender()));
                         })
                 .whenComplete(
                         (outcome, failure) ->
@@ -283,13 +282,13 @@ final class Produce {
         return isAcknowledged() ? append.needingOffset() : append;
     }
 
-    private AppendRequest inTransaction(AppendRequest append, RecordBatch batch) {
-        if (!batch.isTransactional()) {
+    private AppendRequest inTransaction(AppendRequest append, ProducedBatch.Sender sender) {
+        if (!sender.isTransactional()) {
             return append;
         }
         TransactionalProducer producer =
                 KafkaTransactions.producerOf(
-                        request, transactionalId(), batch.producerId(), batch.producerEpoch());
+                        request, transactionalId(), sender.producerId(), sender.epoch());
         return append.in(new InTransaction.Sent(producer, request.version() >= VERSION_THAT_JOINS));
     }
 

@@ -33,7 +33,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * @param records the encoded records, each with room for its entry header
  * @param first identifies the producer and the first record, if the producer is idempotent
  */
-record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
+record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, Sender sender) {
 
     /** A record has at least a length, attributes, two deltas, two lengths and a header count. */
     private static final int RECORD_BYTES_MIN = 7;
@@ -46,6 +46,9 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
 
     /** Limits what a reader has to expand for the sake of one record. */
     private static final int WHOLE_BYTES_MAX = 8 << 20;
+
+    /** What the batch's header said about its producer. */
+    record Sender(long producerId, short epoch, boolean isTransactional) {}
 
     /**
      * A batch that is checked and measured, but not converted yet. Its methods throw an {@link
@@ -74,20 +77,28 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first) {
             return convertedBytes() + (NodeMemory.COPIES - 1L) * size.bytes;
         }
 
+        /**
+         * Call it once, and in the order of the request's batches, because it may overwrite the
+         * header and what precedes it.
+         */
         ProducedBatch convert(BatchRules rules, Decompression decompression) {
-            return orCorrupt(
-                    () -> new ProducedBatch(payloads(rules, decompression), sequenceOf(batch)));
+            return orCorrupt(() -> keepOrConvert(rules, decompression));
         }
 
-        private List<ByteBuffer> payloads(BatchRules rules, Decompression decompression) {
+        private ProducedBatch keepOrConvert(BatchRules rules, Decompression decompression) {
+            var sender =
+                    new Sender(batch.producerId(), batch.producerEpoch(), batch.isTransactional());
             Decompression.Plain plain = decompression.recordsOf(batch, stored.duplicate(), size);
             if (plain.isPortable() && rules.keepsWhole(batch.isCompressed()) && gainsWhole(rules)) {
                 Optional<KafkaBatch> usual = inspect(plain.records()).filter(rules::admits);
                 if (usual.isPresent()) {
-                    return new BatchPayloads(usual.get().encode(roomBytes(batch)));
+                    ProducerSequence first = sequenceOf(batch);
+                    ByteBuffer encoded = usual.get().encodeInPlace(roomBytes(batch));
+                    return new ProducedBatch(new BatchPayloads(encoded), first, sender);
                 }
             }
-            return ProducedBatch.convert(plain.records(), batch, rules);
+            List<ByteBuffer> records = ProducedBatch.convert(plain.records(), batch, rules);
+            return new ProducedBatch(records, sequenceOf(batch), sender);
         }
 
         /** Padding would take space that neither the reservation nor a topic's size counts. */

@@ -72,6 +72,25 @@ class WholeProduceTest {
                 .containsExactly(RECORDS);
     }
 
+    @ParameterizedTest
+    @CsvSource({"38, false", "39, true", "100000, false"})
+    void batchThatFillsItsRequestIsNotCopied(int start, boolean isInPlace) {
+        var sent =
+                MemoryRecords.withTransactionalRecords(Compression.NONE, 7, (short) 1, 30, RECORDS);
+        var request = new byte[start + sent.sizeInBytes()];
+        ByteBuffer inRequest =
+                ByteBuffer.wrap(request).slice(start, sent.sizeInBytes()).put(sent.buffer()).flip();
+
+        ProducedBatch batch = Batches.produce(MemoryRecords.readableRecords(inRequest));
+
+        ProducedBatch copied = Batches.produce(sent);
+        ByteBuffer encoded = ((BatchPayloads) batch.records()).encoded();
+        assertThat(batch).isEqualTo(copied);
+        assertThat(encoded).isEqualTo(((BatchPayloads) copied.records()).encoded());
+        Arrays.fill(request, (byte) -1);
+        assertThat(encoded.get() == -1).isEqualTo(isInPlace);
+    }
+
     @Test
     void configsAndSizeDecideWhetherItIsConverted() {
         var plain = MemoryRecords.withRecords(Compression.NONE, RECORDS);
