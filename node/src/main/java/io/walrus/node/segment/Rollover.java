@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -345,8 +346,7 @@ public final class Rollover {
 
     private CompletionStage<Void> seal(Leadership led, SegmentMetadata ours, Stalls.Work work) {
         StoredSegment segment = led.segment();
-        return store.writers()
-                .seal(segment)
+        return finalCount(segment, ours)
                 .thenCompose(count -> freeze(led).thenApply(still -> count))
                 .thenCompose(count -> sealEverywhere(segment, ours, count, work))
                 .thenCompose(
@@ -364,6 +364,22 @@ public final class Rollover {
                 .thenAccept(outcome -> requireSealed(led, outcome));
     }
 
+    /**
+     * If every entry was acknowledged, any recovery would find the same count, so the replicas need
+     * not wait for the seal of this node's log. Otherwise, only that seal determines the count.
+     */
+    private CompletionStage<Long> finalCount(StoredSegment segment, SegmentMetadata ours) {
+        CompletionStage<OptionalLong> acked =
+                ours.isReplicated()
+                        ? store.writers().finalCount(segment)
+                        : CompletableFuture.completedStage(OptionalLong.empty());
+        return acked.thenCompose(
+                count ->
+                        count.isPresent()
+                                ? CompletableFuture.completedStage(count.getAsLong())
+                                : store.writers().seal(segment));
+    }
+
     /** The count, the size, and the stores that have all entries; none if there is one replica. */
     private record Sealed(long count, Optional<SegmentSize> size, List<Replica> holders) {}
 
@@ -373,9 +389,10 @@ public final class Rollover {
                 ours.isReplicated()
                         ? replicas.seal(segment, ours, count, work)
                         : CompletableFuture.completedStage(List.of());
-        return holders.thenCombine(
-                store.sizeForSeal(metadata.view(), segment, count),
-                (have, size) -> new Sealed(count, size, have));
+        return store.writers()
+                .seal(segment)
+                .thenCompose(same -> store.sizeForSeal(metadata.view(), segment, count))
+                .thenCompose(size -> holders.thenApply(have -> new Sealed(count, size, have)));
     }
 
     /**

@@ -149,6 +149,11 @@ public final class SegmentWriter {
                 && warmTail.isWarm(offset, scheduler.nanoTime());
     }
 
+    /** Whether every entry that the log has taken was acknowledged. Final once it has stopped. */
+    boolean isAllAcked() {
+        return acked.get() == written.get();
+    }
+
     /** What it knows of its producers' entries; complete once the writer has stopped. */
     public ProducerTable producers() {
         return producers;

@@ -223,6 +223,25 @@ public final class SegmentWriters {
                                 workers));
     }
 
+    /**
+     * Stops the segment's writer, and waits for its writes in flight.
+     *
+     * @return the count that {@link #seal} will return, or empty unless all entries were
+     *     acknowledged
+     */
+    public CompletionStage<OptionalLong> finalCount(StoredSegment segment) {
+        SegmentWriter writer = writers.get(segment);
+        if (writer == null) {
+            return CompletableFuture.completedStage(OptionalLong.empty());
+        }
+        return writer.stop()
+                .thenApply(
+                        quiet ->
+                                writer.isAllAcked()
+                                        ? OptionalLong.of(writer.ackedCount())
+                                        : OptionalLong.empty());
+    }
+
     /** A writer does not know the entries whose outcome was unknown. */
     private void rememberProducers(StoredSegment segment, long count, SegmentWriter writer) {
         if (writer.ackedCount() == count) {
