@@ -14,7 +14,9 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  * entry gets its own duplicate of that context, so context-local data is not shared. The worker
  * extends the hold on every entry it has taken from the event loop, so a handler in a worker or
  * virtual-thread verticle may block for any length of time.
+ *
+ * <p>While the group has a backlog, the worker sends each acknowledgement together with the request
+ * for the next entries. Their handlers start only after the acknowledgement has been answered, so a
+ * crash repeats the work of at most {@code concurrency} entries.
  *
  * <p>A worker runs until it is closed, its client is closed, or the verticle that created it is
  * undeployed. It retries every other failure, and waits for a topic or group that does not exist
@@ -52,6 +58,9 @@ public final class GroupWorker {
     /** Short, because closing waits for the request in flight. */
     private static final int WAIT_MILLIS = 1_000;
 
+    /** How long handlers that finish in quick succession may delay their acknowledgement. */
+    private static final long GATHER_NANOS_MAX = 20_000_000;
+
     private final Context context;
     private final Context eventLoop;
     private final TopicGroup group;
@@ -70,6 +79,9 @@ public final class GroupWorker {
     /** The held entries that the handler has not seen yet. */
     private final Queue<TakenEntry> waiting = new ConcurrentLinkedQueue<>();
 
+    /** The number of held entries that the handler has seen. */
+    private final AtomicInteger started = new AtomicInteger();
+
     private final AtomicBoolean isDispatchQueued = new AtomicBoolean();
     private volatile @Nullable Handler<Throwable> exceptionHandler;
     private volatile boolean isClosing;
@@ -80,6 +92,23 @@ public final class GroupWorker {
 
     /** The number of acknowledgements and returns that have not been answered yet. */
     private int unanswered;
+
+    /** The entries whose handlers have succeeded, and whose acknowledgement is not sent yet. */
+    private final List<TakenEntry> succeeded = new ArrayList<>();
+
+    /** The number of entries whose acknowledgement is in flight. */
+    private int acknowledging;
+
+    private boolean isGathering;
+
+    /** Completes when the latest acknowledgement or request that takes ahead has its reply. */
+    private Future<?> lastReply = Future.succeededFuture();
+
+    /** The time that the last acknowledgement took. Gathering for longer would gain nothing. */
+    private long roundTripNanos = GATHER_NANOS_MAX;
+
+    /** Whether the last request got all the entries that it asked for. */
+    private boolean hasBacklog;
 
     GroupWorker(
             Vertx vertx,
@@ -146,10 +175,12 @@ public final class GroupWorker {
 
     private void advance() {
         if (!isClosing) {
+            queueDispatch();
             loop.run();
             return;
         }
         loop.stop();
+        acknowledgeSucceeded();
         giveBackWaiting();
         boolean isIdle = held.size() == 0 && !loop.isInFlight();
         // The futures of an undeployed verticle may never complete, so they are not awaited.
@@ -169,14 +200,19 @@ public final class GroupWorker {
 
     private void dispatch() {
         isDispatchQueued.set(false);
-        TakenEntry entry = isClosing ? null : waiting.poll();
+        TakenEntry entry = isClosing || isFull() ? null : waiting.poll();
         if (entry != null) {
+            started.incrementAndGet();
             // Queued first, so that the next entry starts while a virtual thread awaits.
             queueDispatch();
             Span span = group.startSpan(context, entry);
             Context own = span == null ? Contexts.duplicate(context) : span.context();
             Contexts.dispatch(own, () -> handle(entry, own, span));
         }
+    }
+
+    private boolean isFull() {
+        return started.get() >= options.getConcurrency();
     }
 
     private void handle(TakenEntry entry, Context own, @Nullable Span span) {
@@ -212,27 +248,101 @@ public final class GroupWorker {
     }
 
     private void settle(TakenEntry entry, @Nullable Throwable failure) {
-        if (failure == null && !acknowledges) {
-            releaseAfter(Future.succeededFuture(), List.of(entry));
-            return;
+        if (failure != null) {
+            releaseAfter(
+                    send("give back ", List.of(entry), () -> giveBack(entry, failure)),
+                    List.of(entry),
+                    started::decrementAndGet);
+        } else if (acknowledges) {
+            succeeded.add(entry);
+            gather();
+        } else {
+            releaseAfter(Future.succeededFuture(), List.of(entry), started::decrementAndGet);
         }
-        Future<Void> settled =
-                RetryPolicy.GROUP.retry(
-                        eventLoop,
-                        group.metrics(),
-                        () -> !isUndeployed,
-                        () ->
-                                failure == null
-                                        ? group.acknowledge(entry)
-                                        : giveBack(entry, failure));
-        settled.onFailure(
-                refusal -> {
-                    if (!WalrusClientException.isClosed(refusal)) {
-                        String action = failure == null ? "acknowledge " : "give back ";
-                        report(context, "could not " + action + entry, refusal);
+    }
+
+    /**
+     * Sends nothing while each turn of the event loop starts or finishes a handler. Otherwise, the
+     * first entry would get requests of its own, and the others would wait for the replies. With a
+     * backlog, it also waits for earlier replies, so that the two kinds of request stay in step.
+     */
+    private void gather() {
+        if (!isGathering) {
+            isGathering = true;
+            Future<?> earlier = hasBacklog ? lastReply : Future.succeededFuture();
+            earlier.onComplete(
+                    answered ->
+                            gatherUntil(
+                                    System.nanoTime()
+                                            + Math.min(roundTripNanos, GATHER_NANOS_MAX)));
+        }
+    }
+
+    private void gatherUntil(long deadlineNanos) {
+        int before = started.get() + succeeded.size();
+        Contexts.post(
+                eventLoop,
+                () -> {
+                    if (started.get() + succeeded.size() != before
+                            && System.nanoTime() - deadlineNanos < 0) {
+                        gatherUntil(deadlineNanos);
+                    } else {
+                        isGathering = false;
+                        acknowledgeSucceeded();
+                        advance();
                     }
                 });
-        releaseAfter(settled, List.of(entry));
+    }
+
+    private void acknowledgeSucceeded() {
+        if (!succeeded.isEmpty()) {
+            List<TakenEntry> entries = List.copyOf(succeeded);
+            succeeded.clear();
+            TopicGroup.byOrigin(entries).values().forEach(this::acknowledge);
+        }
+    }
+
+    private void acknowledge(List<TakenEntry> entries) {
+        long sentNanos = System.nanoTime();
+        acknowledging += entries.size();
+        Future<Void> answer =
+                send("acknowledge ", entries, () -> track(group.acknowledge(entries)));
+        releaseAfter(
+                answer,
+                entries,
+                () -> {
+                    roundTripNanos = System.nanoTime() - sentNanos;
+                    acknowledging -= entries.size();
+                    started.addAndGet(-entries.size());
+                });
+    }
+
+    private <T> Future<T> track(Future<T> request) {
+        Future<T> reply = Contexts.on(eventLoop, request).onFailure(failure -> stopTakingAhead());
+        lastReply = reply;
+        return reply;
+    }
+
+    /** Other workers can handle the entries that would wait here for a failing acknowledgement. */
+    private void stopTakingAhead() {
+        hasBacklog = false;
+        if (isFull()) {
+            giveBackWaiting();
+        }
+    }
+
+    private Future<Void> send(
+            String action, List<TakenEntry> entries, Supplier<Future<?>> request) {
+        return RetryPolicy.GROUP
+                .retry(eventLoop, group.metrics(), () -> !isUndeployed, request)
+                .onFailure(
+                        refusal -> {
+                            if (!WalrusClientException.isClosed(refusal)) {
+                                for (TakenEntry entry : entries) {
+                                    report(context, "could not " + action + entry, refusal);
+                                }
+                            }
+                        });
     }
 
     private Future<?> giveBack(TakenEntry entry, Throwable failure) {
@@ -248,16 +358,17 @@ public final class GroupWorker {
             unseen.add(entry);
         }
         if (!unseen.isEmpty()) {
-            releaseAfter(group.giveBack(unseen, 0, GiveBack.UNHANDLED), unseen);
+            releaseAfter(group.giveBack(unseen, 0, GiveBack.UNHANDLED), unseen, () -> {});
         }
     }
 
-    private void releaseAfter(Future<?> request, List<TakenEntry> entries) {
+    private void releaseAfter(Future<?> request, List<TakenEntry> entries, Runnable uncount) {
         unanswered++;
         Contexts.on(eventLoop, request)
                 .onComplete(
                         answered -> {
                             unanswered--;
+                            uncount.run();
                             entries.forEach(held::remove);
                             advance();
                         });
@@ -296,28 +407,33 @@ public final class GroupWorker {
 
     /** Takes as many entries as the concurrency leaves room for. */
     private final class Takes implements PullLoop.Owner<TakenEntry> {
+        private int asked;
 
         @Override
         public @Nullable Future<List<TakenEntry>> pull() {
-            int room = options.getConcurrency() - held.size();
-            if (room <= 0 || isClosing) {
+            int ahead = hasBacklog ? acknowledging : 0;
+            int room = options.getConcurrency() - held.size() + ahead;
+            if (room <= 0 || isClosing || isGathering) {
                 return null;
             }
-            return group.take(
-                    new TakeOptions()
-                            .setEntriesMax(room)
-                            .setHoldMillis(options.getHoldMillis())
-                            .setWaitMillis(WAIT_MILLIS));
+            asked = room;
+            var take = new TakeOptions().setEntriesMax(room).setHoldMillis(options.getHoldMillis());
+            // A request that does not wait follows the acknowledgement on the same connection.
+            return ahead > 0
+                    ? track(group.take(take.setWaitMillis(0)))
+                    : group.take(take.setWaitMillis(WAIT_MILLIS));
         }
 
         @Override
         public void onEntries(List<TakenEntry> entries) {
+            hasBacklog = entries.size() == asked;
             held.add(entries);
             waiting.addAll(entries);
             if (isClosing) {
                 advance();
             } else {
                 queueDispatch();
+                gather();
             }
         }
 

@@ -350,7 +350,7 @@ public final class TopicGroup {
                                                 .toList());
     }
 
-    private static Map<Origin, List<TakenEntry>> byOrigin(List<TakenEntry> entries) {
+    static Map<Origin, List<TakenEntry>> byOrigin(List<TakenEntry> entries) {
         if (entries.size() == 1) {
             return Map.of(Origin.of(entries.get(0)), entries);
         }

@@ -18,13 +18,17 @@ import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.node.NodeFixture;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -104,6 +108,64 @@ class GroupWorkerTest {
         assertThat(atHand).hasSize(2);
         assertThat(state("taken")).isZero();
         assertThat(state("waiting")).isEqualTo(1);
+    }
+
+    @Test
+    void nextEntryIsTakenWithTheAcknowledgementButHandledAfterIt() {
+        put("a", "b", "c");
+        Collection<String> seen = new ConcurrentLinkedQueue<>();
+        TopicGroup slow =
+                through(
+                        command ->
+                                command.verb() == Verb.ACK
+                                        ? arrival.future().compose(now -> client.send(command))
+                                        : client.send(command));
+        GroupWorker worker =
+                slow.work(
+                        new GroupWorkerOptions().setConcurrency(1),
+                        entry -> {
+                            seen.add(
+                                    entry.payload()
+                                            + (arrival.future().isComplete()
+                                                    ? " after"
+                                                    : " before"));
+                            return Future.succeededFuture();
+                        });
+
+        await().until(() -> state("waiting") == 1);
+        assertThat(state("taken")).isEqualTo(2);
+        arrival.complete();
+
+        await().until(() -> seen.size() == 3);
+        assertThat(seen).containsExactly("a before", "b after", "c after");
+        NodeFixture.await(worker.close());
+    }
+
+    @Test
+    void entryThatWaitsForAFailingAcknowledgementGoesToOtherWorkers() {
+        put("a", "b");
+        var isDown = new AtomicBoolean(true);
+        TopicGroup failing =
+                through(
+                        command ->
+                                command.verb() == Verb.ACK && isDown.get()
+                                        ? arrival.future()
+                                                .map(
+                                                        new Reply.Err(
+                                                                ErrorCode.NO_LEADER, "try again"))
+                                        : client.send(command));
+        GroupWorker worker =
+                failing.work(
+                        new GroupWorkerOptions().setConcurrency(1),
+                        entry -> Future.succeededFuture());
+        await().until(() -> state("taken") == 2);
+        arrival.complete();
+
+        assertThat(await().until(this::take, taken -> !taken.isEmpty()))
+                .extracting(entry -> entry.payload().toString())
+                .containsExactly("b");
+        isDown.set(false);
+        NodeFixture.await(worker.close());
     }
 
     @Test
@@ -232,19 +294,24 @@ class GroupWorkerTest {
     }
 
     private TopicGroup withHeldReply() {
+        return through(
+                command ->
+                        command instanceof GroupCommand.State
+                                ? client.send(command)
+                                : client.send(command).compose(this::hold));
+    }
+
+    private Future<Reply> hold(Reply reply) {
+        replied.tryComplete();
+        return arrival.future().map(reply);
+    }
+
+    private TopicGroup through(Function<Command, Future<Reply>> link) {
         var transport =
                 new CommandTransport() {
                     @Override
                     public Future<Reply> send(Command command) {
-                        if (command instanceof GroupCommand.State) {
-                            return client.send(command);
-                        }
-                        return client.send(command)
-                                .compose(
-                                        reply -> {
-                                            replied.tryComplete();
-                                            return arrival.future().map(reply);
-                                        });
+                        return link.apply(command);
                     }
 
                     @Override
