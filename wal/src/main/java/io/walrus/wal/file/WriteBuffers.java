@@ -32,7 +32,7 @@ public final class WriteBuffers {
     }
 
     /**
-     * Write buffers that lie in tail files.
+     * Write buffers that are mapped from tail files.
      *
      * @param fileBytes how big files of this log get
      */
