@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.BatchCodec;
+import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.Golden;
@@ -16,8 +18,10 @@ import io.walrus.node.storage.copy.SegmentSizes;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.engine.StorageObserver;
+import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.SegmentStreams;
+import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.ReadResult;
@@ -39,6 +43,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -54,6 +59,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @ParameterizedClass(name = "format {0}")
@@ -223,6 +229,28 @@ final class PackedSegmentsTest {
 
         assertThat(readAll(store, WRITTEN, 0, offset -> {}))
                 .isEqualTo(entries.subList(0, COUNT - 5));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2,PACKED", "600,LEFT_ALONE"})
+    void compressedBatchesArePackedOnlyIfThatSavesDisk(int batchCount, PackJob.State outcome) {
+        SegmentStore store = open("a", ZSTD);
+        List<ByteBuffer> payloads =
+                Collections.nCopies(batchCount, UTF_8.encode("an order ".repeat(20)));
+        WholeBatch batch = WholeBatch.of(payloads, false, BatchCodec.ZSTD);
+        var stored = new ArrayList<ByteBuffer>();
+        while (stored.size() < COUNT) {
+            StoredBatch.addTo(stored, BatchPayloads.of(batch), ProducerSequence.NONE, 0);
+        }
+        get(store.replicas().store(WRITTEN, 0, stored, Instant.EPOCH));
+        get(store.replicas().seal(WRITTEN, COUNT));
+        List<Entry> entries = readAll(store, WRITTEN, 0, offset -> {});
+        SegmentSize size = sizeOf(store);
+
+        assertThat(pack(store, COUNT)).isEqualTo(outcome);
+
+        assertThat(readAll(store, WRITTEN, 0, offset -> {})).hasSize(COUNT).isEqualTo(entries);
+        assertThat(sizeOf(store)).isEqualTo(size);
     }
 
     @Test
