@@ -18,4 +18,9 @@ interface NodeConnection extends CommandTransport {
      * as after a lost connection. On the client's event loop only.
      */
     void closeIfSilent(long millis);
+
+    /** The size of the longest append that it would compress now, or 0. On its event loop only. */
+    default int compressedBytesMax() {
+        return 0;
+    }
 }

@@ -88,6 +88,11 @@ final class OptionsFormat<O> {
                             WalrusClientOptions::setStraightToLeaders,
                             OptionsFormat::flag)
                     .with(
+                            "compression",
+                            options -> options.getCompression().name(),
+                            WalrusClientOptions::setCompression,
+                            OptionsFormat::compression)
+                    .with(
                             "tracingPolicy",
                             options -> Objects.toString(options.getTracingPolicy(), null),
                             WalrusClientOptions::setTracingPolicy,
@@ -442,6 +447,15 @@ final class OptionsFormat<O> {
 
     private static JsonObject json(Place place) {
         return new JsonObject().put("segment", place.segment()).put("offset", place.offset());
+    }
+
+    private static Compression compression(Object value) {
+        for (Compression compression : Compression.values()) {
+            if (value instanceof String name && compression.name().equalsIgnoreCase(name)) {
+                return compression;
+            }
+        }
+        throw expected("NONE, GZIP, SNAPPY, LZ4 or ZSTD", value);
     }
 
     private static TracingPolicy tracingPolicy(Object value) {

@@ -76,11 +76,24 @@ final class PendingAppend {
 
     /** Returns the request that appends it under its numbers. */
     Command.OnTopic numbered(String topic) {
+        return numbered(topic, entries);
+    }
+
+    /** Likewise, with the entries of the following appends after its own. */
+    Command.OnTopic numbered(String topic, List<Buffer> entries) {
         return hasRecords()
                 ? new RecordCommand.Append(
                         topic, sent.segment(), sent.producer(), sent.sequence(), entries)
                 : new Command.AppendNumbered(
                         topic, sent.segment(), sent.producer(), sent.sequence(), entries);
+    }
+
+    /** Whether both are single entries that one request can carry. */
+    boolean canJoin(PendingAppend next) {
+        return entries.size() == 1
+                && next.entries.size() == 1
+                && hasRecords() == next.hasRecords()
+                && plain.topic().equals(next.plain.topic());
     }
 
     boolean hasRecords() {

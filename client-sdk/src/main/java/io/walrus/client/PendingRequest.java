@@ -24,9 +24,13 @@ final class PendingRequest {
     final Promise<Reply> promise;
     long deadlineNanos;
 
+    /** The command, or the read that the connection has sent in its place. */
+    Command sent;
+
     PendingRequest(
             Command command, long bytes, long calledNanos, long patienceMillis, Context caller) {
         this.command = command;
+        this.sent = command;
         this.bytes = bytes;
         this.calledNanos = calledNanos;
         this.patienceMillis = patienceMillis;

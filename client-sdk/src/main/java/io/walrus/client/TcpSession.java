@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
+import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.FrameHandler;
@@ -22,6 +23,9 @@ final class TcpSession implements FrameHandler {
     private static final int WRITE_BYTES_MAX = 256 << 10;
     private static final int FRAME_HEAD_BYTES = 4;
 
+    /** After compressing this much, the event loop gets to do its other work. */
+    private static final int COMPRESSED_AT_ONCE_BYTES_MAX = 256 << 10;
+
     /** What the owner hears of. */
     interface Owner {
         /** One read was worked through: slots are free. */
@@ -29,6 +33,12 @@ final class TcpSession implements FrameHandler {
 
         /** The socket takes writes again. */
         void onWritable(TcpSession session);
+
+        /** Returns a HELLO that times out with the request that waits for it. */
+        PendingRequest helloBefore(PendingRequest next);
+
+        /** Has {@link #write} called again in a later turn of the event loop. */
+        void askForATurn();
 
         /** The connection is gone; {@link #inFlight()} has no replies and gets none. */
         void onLost(TcpSession session, String why, Throwable cause);
@@ -43,6 +53,7 @@ final class TcpSession implements FrameHandler {
     private final ClientMetrics metrics;
     private final FrameParser frames = FrameParser.ofReplies();
     private final Deque<PendingRequest> inFlight = new ArrayDeque<>();
+    private final SessionCompression compression;
     private boolean lost;
     private boolean heard;
 
@@ -58,6 +69,7 @@ final class TcpSession implements FrameHandler {
         this.frameBytesMax = options.getFrameBytesMax();
         this.delivery = delivery;
         this.owner = owner;
+        this.compression = new SessionCompression(options);
         this.metrics = options.getMetrics();
     }
 
@@ -79,16 +91,39 @@ final class TcpSession implements FrameHandler {
      * socket allow.
      */
     void write(Deque<PendingRequest> waiting) {
+        long compressibleBytes = 0;
         while (!lost && isOpenFor(waiting)) {
             Buffer out = Buffer.buffer(bytesOfOneWrite(waiting));
-            while (isOpenFor(waiting) && out.length() < WRITE_BYTES_MAX) {
-                PendingRequest request = waiting.poll();
-                CommandWriter.append(out, request.command, frameBytesMax);
+            while (isOpenFor(waiting)
+                    && out.length() < WRITE_BYTES_MAX
+                    && compressibleBytes < COMPRESSED_AT_ONCE_BYTES_MAX) {
+                PendingRequest request =
+                        compression.startsHelloFor(waiting.element().command)
+                                ? owner.helloBefore(waiting.element())
+                                : waiting.remove();
+                CommandWriter.append(out, onTheWire(request), frameBytesMax);
                 inFlight.add(request);
+                compressibleBytes += request.bytes <= compressedBytesMax() ? request.bytes : 0;
             }
             // A write that fails closes the socket, which reports it.
             socket.write(out);
+            if (compressibleBytes >= COMPRESSED_AT_ONCE_BYTES_MAX) {
+                owner.askForATurn();
+                return;
+            }
         }
+    }
+
+    private Command onTheWire(PendingRequest request) {
+        Command other = compression.replacementOf(request.command);
+        if (other != null && other.unpinned() instanceof BatchCommand.Read read) {
+            request.sent = read;
+        }
+        return other == null ? request.command : other;
+    }
+
+    int compressedBytesMax() {
+        return compression.appendBytesMax();
     }
 
     /** A buffer that grows copies what it holds each time. */
@@ -134,7 +169,8 @@ final class TcpSession implements FrameHandler {
         Reply reply;
         try {
             reply = ReplyParser.parse(request.command.verb(), bytes, start, end);
-        } catch (MalformedReplyException malformed) {
+            reply = compression.received(request.sent, reply, end - start);
+        } catch (MalformedReplyException | IllegalArgumentException malformed) {
             inFlight.poll();
             delivery.fail(
                     request,
@@ -178,6 +214,7 @@ final class TcpSession implements FrameHandler {
         return !waiting.isEmpty()
                 && inFlight.size() < inFlightMax
                 && !socket.writeQueueFull()
+                && !compression.awaitsHello()
                 && !awaitsAuth(waiting.element());
     }
 

@@ -303,7 +303,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         }
     }
 
-    private void askForATurn() {
+    @Override
+    public void askForATurn() {
         if (turnIsComing.compareAndSet(false, true)) {
             context.runOnContext(turn -> takeTurn());
         }
@@ -428,6 +429,21 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         setDeadline(auth);
         first.add(auth);
         fresh.write(first);
+    }
+
+    @Override
+    public PendingRequest helloBefore(PendingRequest next) {
+        var hello =
+                new PendingRequest(
+                        new Command.Hello(), 0, next.calledNanos, next.patienceMillis, context);
+        hello.deadlineNanos = next.deadlineNanos;
+        gate.enterBeyondLimit();
+        return hello;
+    }
+
+    @Override
+    public int compressedBytesMax() {
+        return session == null ? 0 : session.compressedBytesMax();
     }
 
     private void onConnectFailed(SocketAddress address, Throwable failure, int tried) {

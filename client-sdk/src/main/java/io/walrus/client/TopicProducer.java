@@ -2,12 +2,14 @@ package io.walrus.client;
 
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -33,6 +35,9 @@ final class TopicProducer {
 
     /** Half of what a segment's writer remembers of a producer. */
     private static final int SENT_MAX = 4_096;
+
+    /** Single entries are compressed together up to this size. */
+    private static final int JOINED_BYTES_MAX = 64 << 10;
 
     /** Time between two {@code FIND}s for an append whose node is unavailable. */
     private static final int FIND_AGAIN_MILLIS = 500;
@@ -287,26 +292,57 @@ final class TopicProducer {
         int sentMax = isNumberingSupported ? Math.min(numbers.inFlightMax(), SENT_MAX) : SENT_MAX;
         while (appends.isAnyWaiting() && appends.sentCount() < sentMax) {
             PendingAppend append = appends.firstWaiting();
-            if (isNumberingSupported) {
+            if (!isNumberingSupported) {
+                send(append, append.plain);
+            } else if (connection.compressedBytesMax() > 0) {
+                sendJoined(
+                        append, Math.min(sentMax - appends.sentCount(), Command.BATCH_ENTRIES_MAX));
+            } else {
                 numbers.number(append, segment);
+                send(append, append.numbered(append.plain.topic()));
             }
-            send(
-                    append,
-                    isNumberingSupported ? append.numbered(append.plain.topic()) : append.plain);
         }
     }
 
-    private void send(PendingAppend append, Command.OnTopic command) {
+    /**
+     * Sends waiting single entries in one request, so that they are compressed together. Each keeps
+     * its own number, under which it is resolved alone after a failure.
+     */
+    private void sendJoined(PendingAppend first, int countMax) {
+        var joined = new ArrayList<PendingAppend>();
+        var entries = new ArrayList<Buffer>();
+        long bytesLeft = Math.min(JOINED_BYTES_MAX, connection.compressedBytesMax());
+        PendingAppend next = first;
+        do {
+            numbers.number(next, segment);
+            markSent(next);
+            joined.add(next);
+            entries.addAll(next.entries);
+            bytesLeft -= next.bytes;
+            next = appends.isAnyWaiting() ? appends.firstWaiting() : null;
+        } while (next != null
+                && first.canJoin(next)
+                && next.bytes <= bytesLeft
+                && joined.size() < countMax);
+        Command.OnTopic command = first.numbered(first.plain.topic(), entries);
+        connection.sendTry(command).onComplete(answer -> onAnswer(joined, command, answer));
+    }
+
+    private void markSent(PendingAppend append) {
         if (append.lastFailure != null) {
             owner.metrics().retried(ClientMetrics.Retry.APPEND);
         }
         append.topicId = topicId;
         appends.send(append);
         stalls.watch();
+    }
+
+    private void send(PendingAppend append, Command.OnTopic command) {
+        markSent(append);
         (append.isResumed() && hasRoomForId(command)
                         ? lookup.sendFor(topicId, command, connection::sendTry)
                         : connection.sendTry(command))
-                .onComplete(answer -> onAnswer(append, command, answer));
+                .onComplete(answer -> onAnswer(List.of(append), command, answer));
     }
 
     /** The id must not be what makes a request need the margin, which older servers lack. */
@@ -333,15 +369,18 @@ final class TopicProducer {
         }
     }
 
-    private void onAnswer(PendingAppend append, Command command, AsyncResult<Reply> answer) {
-        appends.answered(append);
-        stalls.answered();
-        if (answer.succeeded() && answer.result() instanceof Reply.Place place) {
-            onStored(append, new Place(place.segment(), place.offset()));
-        } else if (answer.succeeded() && answer.result() instanceof Reply.Ok) {
-            onStored(append, null);
-        } else {
-            onFailure(append, AppendFailures.of(command, answer));
+    private void onAnswer(List<PendingAppend> joined, Command command, AsyncResult<Reply> answer) {
+        for (int i = 0; i < joined.size(); i++) {
+            PendingAppend append = joined.get(i);
+            appends.answered(append);
+            stalls.answered();
+            if (answer.succeeded() && answer.result() instanceof Reply.Place place) {
+                onStored(append, new Place(place.segment(), place.offset() + i));
+            } else if (answer.succeeded() && answer.result() instanceof Reply.Ok) {
+                onStored(append, null);
+            } else {
+                onFailure(append, AppendFailures.of(command, answer));
+            }
         }
         advance();
     }

@@ -43,6 +43,7 @@ public final class WalrusClientOptions {
     private String token = "";
     private boolean storedOnce = true;
     private boolean straightToLeaders = true;
+    private Compression compression = Compression.NONE;
     private NetClientOptions net = new NetClientOptions();
     private @Nullable TracingPolicy tracingPolicy;
     private ClientMetrics metrics = ClientMetrics.NONE;
@@ -80,6 +81,7 @@ public final class WalrusClientOptions {
         token = other.token;
         storedOnce = other.storedOnce;
         straightToLeaders = other.straightToLeaders;
+        compression = other.compression;
         net = new NetClientOptions(other.net);
         tracingPolicy = other.tracingPolicy;
         metrics = other.metrics;
@@ -322,6 +324,23 @@ public final class WalrusClientOptions {
      */
     public WalrusClientOptions setStraightToLeaders(boolean straightToLeaders) {
         this.straightToLeaders = straightToLeaders;
+        return this;
+    }
+
+    /** Returns how appends are compressed. The default is {@link Compression#NONE}. */
+    public Compression getCompression() {
+        return compression;
+    }
+
+    /**
+     * Sets how appends are compressed, which happens on the client's event loop. The cluster stores
+     * and replicates each batch in that form. All limits still apply to the uncompressed size, and
+     * a server without this feature gets the entries uncompressed.
+     *
+     * @throws IllegalArgumentException if the codec's library is missing
+     */
+    public WalrusClientOptions setCompression(Compression compression) {
+        this.compression = Objects.requireNonNull(compression, "compression").requireLibrary();
         return this;
     }
 

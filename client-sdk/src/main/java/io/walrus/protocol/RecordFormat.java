@@ -84,7 +84,8 @@ public final class RecordFormat {
         return decode(encoded, Integer.MAX_VALUE);
     }
 
-    static TopicRecord decode(Buffer encoded, int headersMax) {
+    /** Like {@link #decode(Buffer)}, but also refuses a record with more headers than this. */
+    public static TopicRecord decode(Buffer encoded, int headersMax) {
         var in = new Reader(encoded);
         int flags = in.flags();
         long timestamp = (flags & TIMESTAMP) == 0 ? TopicRecord.NO_TIME : in.time();

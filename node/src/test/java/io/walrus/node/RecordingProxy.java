@@ -1,5 +1,7 @@
 package io.walrus.node;
 
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetClient;
@@ -11,8 +13,10 @@ import java.nio.charset.StandardCharsets;
 public final class RecordingProxy {
     private final NetClient client;
     private final NetServer server;
-    private final int target;
+    private volatile int target;
     private final StringBuilder recorded = new StringBuilder();
+    private final Promise<Void> hungUp = Promise.promise();
+    private String lostRequest = "";
 
     public RecordingProxy(Vertx vertx, int target) {
         this.target = target;
@@ -23,6 +27,10 @@ public final class RecordingProxy {
 
     public int port() {
         return server.actualPort();
+    }
+
+    public void redirectTo(int port) {
+        target = port;
     }
 
     public int target() {
@@ -36,6 +44,19 @@ public final class RecordingProxy {
         return traffic;
     }
 
+    /**
+     * Once a request with this text has passed, closes a connection instead of passing its next
+     * reply.
+     */
+    public synchronized Future<Void> loseReplyTo(String text) {
+        lostRequest = text;
+        return hungUp.future();
+    }
+
+    private synchronized boolean losesReply() {
+        return !lostRequest.isEmpty() && recorded.indexOf(lostRequest) >= 0 && hungUp.tryComplete();
+    }
+
     private synchronized void record(Buffer bytes) {
         recorded.append(bytes.toString(StandardCharsets.ISO_8859_1));
     }
@@ -46,19 +67,23 @@ public final class RecordingProxy {
                 .onFailure(refused -> near.close())
                 .onSuccess(
                         far -> {
-                            forward(far, near);
-                            forward(near, far);
+                            forward(far, near, true);
+                            forward(near, far, false);
                             near.resume();
                         });
     }
 
-    private void forward(NetSocket from, NetSocket to) {
+    private void forward(NetSocket from, NetSocket to, boolean isReplies) {
         from.exceptionHandler(broken -> to.close());
         from.endHandler(ended -> to.close());
         from.handler(
                 bytes -> {
-                    record(bytes);
-                    to.write(bytes);
+                    if (isReplies && losesReply()) {
+                        to.close();
+                    } else {
+                        record(bytes);
+                        to.write(bytes);
+                    }
                 });
     }
 }

@@ -75,12 +75,12 @@ public final class ServerConnection implements AutoCloseable {
     }
 
     /** Like {@link #withLimit}, for {@link WalrusClient#appendOnce}. */
-    public ServerConnection forImport(FrameLimit limit) {
+    public ServerConnection forImport(FrameLimit limit, CompressOption compress) {
         // Such a client gives each attempt half of its timeout.
         int timeoutMillis =
                 (int) Math.min(Integer.MAX_VALUE, 2L * options.getRequestTimeoutMillis());
         return new ServerConnection(
-                new WalrusClientOptions(options)
+                compress.addTo(options)
                         .setFrameBytesMax(limit.bytesMax())
                         .setStoredOnce(true)
                         .setStraightToLeaders(false)
@@ -94,6 +94,14 @@ public final class ServerConnection implements AutoCloseable {
                         .setFrameBytesMax(limit.bytesMax())
                         .setMetrics(metrics),
                 limit);
+    }
+
+    /** Another connection to the same servers, which compresses; the caller closes it. */
+    public ServerConnection with(CompressOption compress) {
+        // Only idempotent single entries are compressed together.
+        return new ServerConnection(
+                compress.addTo(options).setStoredOnce(true).setStraightToLeaders(false),
+                frameLimit);
     }
 
     public FrameLimit frameLimit() {

@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.CompressOption;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.input.InputOptions;
@@ -62,6 +63,7 @@ public final class PutCommand extends ServerCommand implements Runnable {
     @Mixin private InputOptions input;
     @Mixin private RecordOptions options;
     @Mixin private PartitionOption partition;
+    @Mixin private CompressOption compress;
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
@@ -130,6 +132,10 @@ public final class PutCommand extends ServerCommand implements Runnable {
             throw usageError(
                     "--batch and --rate apply only to lines read from standard input (-) or --file");
         }
+        if (compress.isGiven() && (isArgument || input.isWhole())) {
+            throw usageError(
+                    "--compress applies only to lines read from standard input (-) or --file");
+        }
         if (isArgument && input.isGiven()) {
             throw usageError(
                     "--whole, --separator, --encoding and --raw apply only to standard input"
@@ -193,6 +199,10 @@ public final class PutCommand extends ServerCommand implements Runnable {
         ServerConnection connection = connect(name);
         if (input.isWhole()) {
             putWhole(connection, name, in, source);
+        } else if (compress.isGiven()) {
+            try (ServerConnection compressing = connection.with(compress)) {
+                putLines(compressing, name, in, sizeBytes, source);
+            }
         } else {
             putLines(connection, name, in, sizeBytes, source);
         }

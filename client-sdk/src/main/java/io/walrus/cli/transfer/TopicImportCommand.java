@@ -2,6 +2,7 @@ package io.walrus.cli.transfer;
 
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.CompressOption;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
@@ -21,6 +22,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.UUID;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -79,6 +81,8 @@ public final class TopicImportCommand extends ServerCommand implements Runnable 
                             + " Use this if the topic has a different number of partitions.")
     private boolean repartitions;
 
+    @Mixin private CompressOption compress;
+
     @Override
     public void run() {
         String name = WalrusCommand.topicOrPartition(commandLine(), topic);
@@ -133,6 +137,6 @@ public final class TopicImportCommand extends ServerCommand implements Runnable 
         ServerConnection shared = connect();
         // A missing topic or server is reported at once.
         shared.call(new Command.State(name));
-        return shared.forImport(FrameLimit.of(shared.ask(new Command.Hello())));
+        return shared.forImport(FrameLimit.of(shared.ask(new Command.Hello())), compress);
     }
 }

@@ -13,6 +13,7 @@ import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.adapter.spi.KafkaFrontEnd;
+import io.walrus.node.adapter.tcp.BatchChecks;
 import io.walrus.node.adapter.tcp.LocalTransport;
 import io.walrus.node.adapter.tcp.LocalVerticle;
 import io.walrus.node.adapter.tcp.ProtocolVerticle;
@@ -509,7 +510,9 @@ public final class NodeWiring {
                         membership,
                         security::rules,
                         peerToken()::equals,
-                        memory);
+                        memory,
+                        new BatchChecks(metadata::view, options.frameBytesMax()),
+                        store::offload);
         return services.tryComplete(open)
                 ? listenForClients(open)
                 : Future.failedFuture(stoppedEarly());

@@ -438,6 +438,15 @@ public final class SegmentStore {
         return CompletableFuture.supplyAsync(work, workers);
     }
 
+    /** Runs work that needs no disk on a worker, unless a hung disk may be holding all of them. */
+    public void offload(Runnable work) {
+        if (writeFault().equals(Optional.of(WriteFault.DISK_HANGS))) {
+            work.run();
+        } else {
+            workers.execute(work);
+        }
+    }
+
     /** See {@link Wal#shareFilesAbove}. No files are shared until this is called. */
     public void shareFilesAbove(int count) {
         wal.shareFilesAbove(count);

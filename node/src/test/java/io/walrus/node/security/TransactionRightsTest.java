@@ -80,6 +80,9 @@ final class TransactionRightsTest {
                         "TXEND " + other.words() + " abort",
                         "TXCURSOR orders c 1 0 " + other.words(),
                         "TXCURSOR salaries@0 c 1 0 " + own.words(),
+                        "APPENDZ orders 0 1 0 join:0:till2 x",
+                        "FOR 0 0 APPENDZ orders 0 1 0 join:0:till2 x",
+                        "APPENDZ salaries@0 0 0 0 - x",
                         "TXABORT 1")) {
             assertThat(ask(SHOP, request)).as(request).startsWith("ERR FORBIDDEN");
         }

@@ -19,6 +19,7 @@ import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -146,7 +147,9 @@ public final class ProtocolVerticle extends VerticleBase {
             MembershipChanges membership,
             Supplier<AccessRules> access,
             Predicate<String> peerTokens,
-            NodeMemory memory) {
+            NodeMemory memory,
+            BatchChecks batches,
+            Executor workers) {
         boolean isPeerToken(String token) {
             return peerTokens.test(token);
         }

@@ -123,7 +123,11 @@ final class RequestBatch {
 
     /** The memory that the batch needs until it is answered, if it has that many bytes. */
     long memoryFor(long wireBytes) {
-        return NodeMemory.COPIES * wireBytes + (long) OBJECT_BYTES * (size() + entries);
+        return memoryFor(wireBytes, size() + entries);
+    }
+
+    static long memoryFor(long wireBytes, int objects) {
+        return NodeMemory.COPIES * wireBytes + (long) OBJECT_BYTES * objects;
     }
 
     /** Takes over a reservation, until {@link #release}. */

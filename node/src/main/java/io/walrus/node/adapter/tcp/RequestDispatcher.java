@@ -52,6 +52,7 @@ final class RequestDispatcher {
     private final MemoryOwner memory = new MemoryOwner();
     private final Reservation replies;
     private final boolean ownsBuffers;
+    private final AppendIntake appends;
     private Runnable whenPeer = () -> {};
 
     /** The connection introduced itself as another node's; touched on the event loop only. */
@@ -77,6 +78,7 @@ final class RequestDispatcher {
             AccessGate gate,
             boolean ownsBuffers) {
         this.ownsBuffers = ownsBuffers;
+        this.appends = new AppendIntake(context, services, ownsBuffers);
         this.replies = memory.newReservation(services.memory().budget(NodeMemory.Use.REPLIES));
         this.context = context;
         this.services = services;
@@ -211,8 +213,12 @@ final class RequestDispatcher {
     private void begin(
             RequestBatch batch, List<Request> requests, Settle settle, Runnable afterwards) {
         if (batch.group == Verb.Group.APPEND) {
-            new AppendBatcher(plane, isPeer, ownsBuffers, settle, work -> hop(work, afterwards))
-                    .start(requests);
+            Consumer<Runnable> onLoop = work -> hop(work, afterwards);
+            if (isPeer) {
+                new AppendBatcher(plane, true, ownsBuffers, settle, onLoop).start(requests);
+            } else {
+                appends.start(requests, settle, onLoop);
+            }
             return;
         }
         Predicate<Command> isWanted = command -> !isLeft && batch.allows(command);

@@ -110,7 +110,8 @@ final class PeerReads {
             Read read, BatchCommand.Read request, Reply reply) {
         CompletionStage<ReadResult> taken =
                 bytesToExpand(request, reply) > EXPANDED_AT_ONCE_BYTES_MAX
-                        ? store.onWorker(() -> take(read, EntryForm.PLACED, reply))
+                        ? CompletableFuture.supplyAsync(
+                                () -> take(read, EntryForm.PLACED, reply), store::offload)
                         : CompletableFuture.completedStage(reply)
                                 .thenApply(it -> take(read, EntryForm.PLACED, it));
         return taken.exceptionallyCompose(

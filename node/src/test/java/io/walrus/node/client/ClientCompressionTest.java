@@ -1,0 +1,208 @@
+package io.walrus.node.client;
+
+import static io.walrus.node.NodeFixture.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.waitAtMost;
+
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.client.Compression;
+import io.walrus.client.Entry;
+import io.walrus.client.EntryBatch;
+import io.walrus.client.Place;
+import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
+import io.walrus.node.CliResult;
+import io.walrus.node.NodeFixture;
+import io.walrus.node.RecordingProxy;
+import io.walrus.node.ThreeNodes;
+import io.walrus.protocol.TopicRecord;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Each client asks a node that does not hold the topic, and proxies count the bytes of both hops.
+ */
+final class ClientCompressionTest {
+    private static final int COUNT = 1_000;
+    private static final List<Buffer> EVENTS =
+            IntStream.range(0, COUNT)
+                    .mapToObj(i -> Buffer.buffer("order " + i + " was paid and shipped".repeat(10)))
+                    .toList();
+    private static final int PLAIN_BYTES = EVENTS.stream().mapToInt(Buffer::length).sum();
+    private static final List<RecordingProxy> proxies = new ArrayList<>();
+    private static Vertx vertx;
+    private static ThreeNodes nodes;
+
+    @BeforeAll
+    static void start(@TempDir Path dir) {
+        vertx = Vertx.vertx();
+        nodes =
+                ThreeNodes.start(
+                        dir,
+                        draft -> {
+                            var proxy = new RecordingProxy(vertx, 0);
+                            proxies.add(proxy);
+                            draft.clientAdvertise = "127.0.0.1:" + proxy.port();
+                            draft.replicas = 1;
+                        });
+        for (int id = 1; id <= 3; id++) {
+            proxies.get(id - 1).redirectTo(nodes.node(id).clientPort());
+            assertThat(nodes.node(id).options().clientAdvertise())
+                    .endsWith(":" + proxies.get(id - 1).port());
+        }
+    }
+
+    @AfterAll
+    static void stop() {
+        nodes.close();
+        await(vertx.close());
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void batchStaysCompressedInBothDirections(Compression codec) {
+        String topic = "batch-" + codec;
+        WalrusClient client =
+                WalrusClient.create(
+                        vertx, optionsFor(topic).setCompression(codec).setStoredOnce(false));
+
+        await(client.appendBatch(topic, EVENTS));
+        assertCompressed();
+
+        List<Entry> entries = readAll(client, topic, Place.FIRST, 1 << 20);
+        assertThat(entries).map(Entry::payload).isEqualTo(EVENTS);
+        assertThat(entries).allMatch(entry -> entry.topicOffset() == entry.offset());
+        assertCompressed();
+    }
+
+    @Test
+    void pipelinedAppendsAreCompressedTogetherAndKeepTheirPlaces() {
+        WalrusClient client = WalrusClient.create(vertx, optionsFor("single"));
+
+        assertThat(appendEach(client, "single"))
+                .map(place -> EVENTS.get((int) place.offset()))
+                .isEqualTo(EVENTS);
+        assertCompressed();
+        for (int bytesMax : List.of(5_000, 100_000)) {
+            assertThat(readAll(client, "single", new Place(1, 70), bytesMax))
+                    .map(Entry::payload)
+                    .isEqualTo(EVENTS.subList(70, COUNT));
+        }
+    }
+
+    @Test
+    void appendsWhoseRepliesAreLostAreStoredOnce() {
+        WalrusClientOptions options = optionsFor("lost");
+        WalrusClient client = WalrusClient.create(vertx, options);
+        Future<Void> hungUp = proxyFor("lost").loseReplyTo("APPENDZ");
+
+        assertThat(appendEach(client, "lost"))
+                .map(place -> EVENTS.get((int) place.offset()))
+                .isEqualTo(EVENTS);
+
+        assertThat(hungUp.succeeded()).isTrue();
+
+        assertThat(readAll(client, "lost", Place.FIRST, 1 << 20))
+                .map(Entry::payload)
+                .isEqualTo(EVENTS);
+    }
+
+    @Test
+    void readersGetOnlyTheCommittedBatch() {
+        WalrusClient client = WalrusClient.create(vertx, optionsFor("paid"));
+        List<TopicRecord> records =
+                EVENTS.stream().map(event -> TopicRecord.of("key", event.toString())).toList();
+        await(
+                client.transaction(
+                                tx ->
+                                        tx.append("paid", records)
+                                                .compose(sent -> Future.failedFuture("aborted")))
+                        .otherwiseEmpty());
+        traffic();
+
+        await(client.transaction(tx -> tx.append("paid", records)));
+
+        assertCompressed();
+        waitAtMost(Duration.ofSeconds(30))
+                .until(() -> !readAll(client, "paid", Place.FIRST, 1 << 20).isEmpty());
+        assertThat(readAll(client, "paid", Place.FIRST, 1 << 20))
+                .allMatch(
+                        entry ->
+                                entry.offset() >= COUNT && Buffer.buffer("key").equals(entry.key()))
+                .map(Entry::payload)
+                .isEqualTo(EVENTS);
+    }
+
+    @Test
+    void readerWithoutTheOptionGetsBatchesOnceItHasReadEnough() {
+        WalrusClientOptions options = optionsFor("lines");
+        String lines = EVENTS.stream().map(event -> event + "\n").collect(Collectors.joining());
+        CliResult.of(options.getAddresses().get(0), "put lines - --compress gzip", lines)
+                .succeeded();
+        assertCompressed();
+        WalrusClient client = WalrusClient.create(vertx, options.setCompression(Compression.NONE));
+
+        List<Entry> first = readAll(client, "lines", Place.FIRST, 1 << 20);
+        assertThat(traffic())
+                .as("only the second hop is compressed")
+                .isBetween(PLAIN_BYTES, PLAIN_BYTES * 3 / 2);
+
+        assertThat(readAll(client, "lines", Place.FIRST, 1 << 20)).hasSize(COUNT).isEqualTo(first);
+        assertCompressed();
+    }
+
+    /** Creates the topic, and returns options for a node that does not lead it. */
+    private static WalrusClientOptions optionsFor(String topic) {
+        await(nodes.node(1).client().register(topic));
+
+        traffic();
+        return new WalrusClientOptions()
+                .setAddresses("127.0.0.1:" + proxyFor(topic).port())
+                .setStraightToLeaders(false)
+                .setCompression(Compression.GZIP);
+    }
+
+    private static RecordingProxy proxyFor(String topic) {
+        return proxies.get(
+                nodes.node(1).view().topic(topic).orElseThrow().lastSegment().leaderNode() % 3);
+    }
+
+    private static List<Place> appendEach(WalrusClient client, String topic) {
+        List<Future<Place>> sent =
+                EVENTS.stream().map(event -> client.append(topic, event)).toList();
+        return sent.stream().map(NodeFixture::await).toList();
+    }
+
+    private static List<Entry> readAll(
+            WalrusClient client, String topic, Place from, int bytesMax) {
+        var entries = new ArrayList<Entry>();
+        EntryBatch batch = await(client.readRecords(topic, from, bytesMax));
+        while (!batch.entries().isEmpty()) {
+            assertThat(batch.entries().stream().mapToInt(entry -> entry.payload().length()).sum())
+                    .isLessThanOrEqualTo(bytesMax);
+            entries.addAll(batch.entries());
+            batch = await(client.readRecords(topic, batch.next(), bytesMax));
+        }
+        return entries;
+    }
+
+    private static void assertCompressed() {
+        assertThat(traffic()).as("the bytes of two hops").isBetween(1, 2 * PLAIN_BYTES / 4);
+    }
+
+    private static int traffic() {
+        return proxies.stream().mapToInt(proxy -> proxy.take().length()).sum();
+    }
+}
