@@ -6,6 +6,7 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.ClientMetrics.Outcome;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand.GiveBack;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -411,7 +412,9 @@ public final class GroupWorker {
 
         @Override
         public @Nullable Future<List<TakenEntry>> pull() {
-            int ahead = hasBacklog ? acknowledging : 0;
+            // One request must be able to extend all holds.
+            int aheadMax = Command.BATCH_ENTRIES_MAX - options.getConcurrency();
+            int ahead = hasBacklog ? Math.min(acknowledging, aheadMax) : 0;
             int room = options.getConcurrency() - held.size() + ahead;
             if (room <= 0 || isClosing || isGathering) {
                 return null;
