@@ -211,7 +211,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
         for (PendingCommit at : writes) {
             if (at.file != null) {
                 if (!JournalRecord.holds(at.frameBytes)) {
-                    syncer.syncAll();
+                    syncer.forCommit(syncer::syncAll);
                     return stream -> true;
                 }
                 bytes += at.frameBytes;
@@ -222,7 +222,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
         }
         Set<Stream> heavy = heavyStreams(writes);
         if (!heavy.isEmpty()) {
-            syncer.syncBusyStreams(heavy);
+            syncer.forCommit(() -> syncer.syncBusyStreams(heavy));
         }
         return heavy::contains;
     }

@@ -32,7 +32,7 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class Syncer {
 
-    /** With fewer files, sequential syncs are as fast. */
+    /** Fewer files are synced one after another, unless a group commit waits for them. */
     private static final int FORCED_TOGETHER_FROM = 16;
 
     private final Disk disk;
@@ -47,6 +47,9 @@ public final class Syncer {
     private final LongAdder syncNanos = new LongAdder();
     private volatile Throwable failure;
     private volatile boolean isSyncingManyStreams;
+
+    /** Whether a group commit waits for the running sync. The monitor guards it. */
+    private boolean isForCommit;
 
     /** The catalogue and the cursors. */
     public interface LogRecords {
@@ -85,6 +88,16 @@ public final class Syncer {
     /** Syncs everything written before this call. */
     public synchronized void syncAll() throws IOException {
         finalIfFailed(this::syncEverything);
+    }
+
+    /** Runs a sync for which appends are waiting, so that even a few files are synced at once. */
+    synchronized void forCommit(Force sync) throws IOException {
+        isForCommit = true;
+        try {
+            sync.run();
+        } finally {
+            isForCommit = false;
+        }
     }
 
     private void syncEverything() throws IOException {
@@ -218,7 +231,7 @@ public final class Syncer {
         syncParents(upTo, new HashSet<>());
         Collection<List<DirtyFiles.Dirty>> streams = byStream(upTo);
         isSyncingManyStreams = streams.size() >= FORCED_TOGETHER_FROM;
-        if (!isSyncingManyStreams) {
+        if (streams.size() < (isForCommit ? 2 : FORCED_TOGETHER_FROM)) {
             for (List<DirtyFiles.Dirty> files : streams) {
                 syncFiles(files);
             }
