@@ -55,6 +55,7 @@ final class BatchBlock {
     private final long entryBytes;
     private final boolean isOffered;
     private final long batchOffset;
+    private final long batchEnd;
     private final long batchMillis;
     private final long[] transactions;
     private final @Nullable WholeBatch batch;
@@ -72,6 +73,7 @@ final class BatchBlock {
             batchMillis = outline.number();
             transactions = transactionsIn(outline);
             batch = stored.length(BATCH) == 0 ? null : WholeBatch.read(stored.stored(BATCH), 0);
+            batchEnd = batchOffset + (batch == null ? 0 : batch.offsetCount());
         } catch (IndexOutOfBoundsException | IllegalArgumentException malformed) {
             throw StoredBlock.damaged("its outline cannot be read: " + malformed.getMessage());
         }
@@ -101,6 +103,11 @@ final class BatchBlock {
     /** The offset of the first entry that is not a marker. */
     long batchOffset() {
         return batchOffset;
+    }
+
+    /** The offset after the last such entry. */
+    long batchEnd() {
+        return batchEnd;
     }
 
     int storedBytes() {

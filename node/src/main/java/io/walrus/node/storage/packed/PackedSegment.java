@@ -126,7 +126,7 @@ public final class PackedSegment {
             Choice choice = batch.offer(from, taker);
             hasVisited |= choice == Choice.TAKE;
             return switch (choice) {
-                case TAKE -> taker.wantsMore() ? CONTINUES : endOf(index, number);
+                case TAKE -> taker.wantsMore() ? CONTINUES : batch.batchEnd();
                 case STOP -> batch.batchOffset();
                 case EXPAND -> expand(number, batch);
             };

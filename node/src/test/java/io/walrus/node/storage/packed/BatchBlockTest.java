@@ -113,6 +113,15 @@ final class BatchBlockTest {
     }
 
     @Test
+    void fullReaderResumesDirectlyAfterItsLastEntry() {
+        var taker = new Taker();
+        taker.wantsMore = false;
+        var only = new Entry(5, MILLIS, plain(record(0), true));
+
+        assertThat(segmentOf(write(List.of(only), true)).visit(0, taker)).isEqualTo(6);
+    }
+
+    @Test
     void noiseStaysUncompressed() {
         var noise = new byte[1_000];
         new Random(1).nextBytes(noise);
@@ -292,6 +301,12 @@ final class BatchBlockTest {
         final List<WholeBatch> batches = new ArrayList<>();
         final List<Entry> expanded = new ArrayList<>();
         final List<Consumed> consumed = new ArrayList<>();
+        boolean wantsMore = true;
+
+        @Override
+        public boolean wantsMore() {
+            return wantsMore;
+        }
 
         @Override
         public boolean visit(long offset, long millis, ByteBuffer stored) {
