@@ -5,18 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.waitAtMost;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.Compression;
 import io.walrus.client.Entry;
 import io.walrus.client.EntryBatch;
 import io.walrus.client.Place;
+import io.walrus.client.TopicOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.node.CliResult;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RecordingProxy;
 import io.walrus.node.ThreeNodes;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.TopicRecord;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -149,7 +152,10 @@ final class ClientCompressionTest {
     void readerWithoutTheOptionGetsBatchesOnceItHasReadEnough() {
         WalrusClientOptions options = optionsFor("lines");
         String lines = EVENTS.stream().map(event -> event + "\n").collect(Collectors.joining());
-        CliResult.of(options.getAddresses().get(0), "put lines - --compress gzip", lines)
+        CliResult.of(
+                        options.getAddresses().get(0),
+                        "put lines - --batch 100 --compress gzip",
+                        lines)
                 .succeeded();
         assertCompressed();
         WalrusClient client = WalrusClient.create(vertx, options.setCompression(Compression.NONE));
@@ -161,6 +167,30 @@ final class ClientCompressionTest {
 
         assertThat(readAll(client, "lines", Place.FIRST, 1 << 20)).hasSize(COUNT).isEqualTo(first);
         assertCompressed();
+    }
+
+    @Test
+    void historyThatWasAppendedUncompressedIsReadAsBlocks() {
+        WalrusClient client = WalrusClient.create(vertx, optionsFor("history"));
+        WalrusClient local = nodes.node(1).client();
+        await(local.configure("history", new TopicOptions().setCompressed(true)));
+        await(local.appendBatch("history", EVENTS));
+        List<Long> times =
+                readAll(client, "history", Place.FIRST, 1 << 20).stream()
+                        .map(Entry::timestampMillis)
+                        .toList();
+
+        await(local.send(new Command.Roll("history")));
+
+        waitAtMost(Duration.ofSeconds(30))
+                .untilAsserted(
+                        () -> {
+                            traffic();
+                            List<Entry> entries = readAll(client, "history", Place.FIRST, 1 << 20);
+                            assertCompressed();
+                            assertThat(entries).map(Entry::payload).isEqualTo(EVENTS);
+                            assertThat(entries).map(Entry::timestampMillis).isEqualTo(times);
+                        });
     }
 
     /** Creates the topic, and returns options for a node that does not lead it. */
@@ -180,9 +210,15 @@ final class ClientCompressionTest {
     }
 
     private static List<Place> appendEach(WalrusClient client, String topic) {
-        List<Future<Place>> sent =
-                EVENTS.stream().map(event -> client.append(topic, event)).toList();
-        return sent.stream().map(NodeFixture::await).toList();
+        // On the client's own event loop, so that all are waiting before the first is sent.
+        Promise<List<Future<Place>>> sent = Promise.promise();
+        vertx.runOnContext(
+                turn ->
+                        sent.complete(
+                                EVENTS.stream()
+                                        .map(event -> client.append(topic, event))
+                                        .toList()));
+        return await(sent.future()).stream().map(NodeFixture::await).toList();
     }
 
     private static List<Entry> readAll(
