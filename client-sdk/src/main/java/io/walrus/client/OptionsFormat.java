@@ -89,7 +89,7 @@ final class OptionsFormat<O> {
                             OptionsFormat::flag)
                     .with(
                             "compression",
-                            options -> options.getCompression().name(),
+                            OptionsFormat::compressionName,
                             WalrusClientOptions::setCompression,
                             OptionsFormat::compression)
                     .with(
@@ -447,6 +447,13 @@ final class OptionsFormat<O> {
 
     private static JsonObject json(Place place) {
         return new JsonObject().put("segment", place.segment()).put("offset", place.offset());
+    }
+
+    /** The default is left out, because earlier clients refuse a key that they do not know. */
+    private static @Nullable String compressionName(WalrusClientOptions options) {
+        return options.getCompression() == Compression.NONE
+                ? null
+                : options.getCompression().name();
     }
 
     private static Compression compression(Object value) {

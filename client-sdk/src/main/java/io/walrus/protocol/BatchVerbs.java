@@ -17,7 +17,7 @@ final class BatchVerbs {
                     Group.APPEND,
                     Access.WRITE,
                     ReplyForm.PLACE,
-                    "APPENDZ <topic> <segment> <producer> <sequence> <transaction> <batch>",
+                    "APPENDZ <topic> <segment> <producer> <sequence> <transactional> <batch>",
                     BatchVerbs::readAppend,
                     BatchVerbs::writeAppend);
 
@@ -75,7 +75,7 @@ final class BatchVerbs {
         Matcher parts = TRANSACTION.matcher(word);
         if (!parts.matches()) {
             throw new IllegalArgumentException(
-                    "the transaction must be -, join:EPOCH:ID or joined:EPOCH:ID, got "
+                    "transactional must be -, join:EPOCH:ID or joined:EPOCH:ID, got "
                             + Escaped.text(word));
         }
         var producer =

@@ -98,6 +98,7 @@ class WalrusClientOptionsTest {
         }
 
         changed.put("frameBytesMax", 2_000);
+        changed.put("compression", "GZIP");
         changed.put(
                 "netClientOptions",
                 new NetClientOptions()

@@ -34,6 +34,7 @@ class VerbUsageTest {
             case "records" -> row(RecordFormat.encode(TopicRecord.of("key", "value")));
             case "receipts" -> row(new Receipt(2, 7, 1).write());
             case "count", "reach" -> Wire.latin("1");
+            case "transactional" -> Wire.latin("join:3:shop");
             case "mode" -> Wire.latin("join");
             case "action" -> Wire.latin("hold");
             case "outcome" -> Wire.latin("commit");

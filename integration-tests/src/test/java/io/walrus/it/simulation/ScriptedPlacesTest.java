@@ -56,6 +56,8 @@ final class ScriptedPlacesTest {
     /** The records that compaction leaves. Each value is its topic offset. */
     private final NavigableMap<CursorPosition, String> survivors = new TreeMap<>();
 
+    private int level = FeatureLevel.RECOVERY;
+
     @ParameterizedTest
     @ValueSource(ints = {1, 1 << 20})
     void everyNodeContinuesFromEveryOriginalPlace(int bytes) {
@@ -69,6 +71,47 @@ final class ScriptedPlacesTest {
                             assertThat(follow(script, node, from, bytes, false))
                                     .isEqualTo(survivors.tailMap(from));
                         }
+                    }
+                });
+    }
+
+    @Test
+    void blocksFromAnotherNodeKeepTheirPlaces() {
+        level = FeatureLevel.SAFEGUARDS;
+        everyNodeContinuesFromEveryOriginalPlace(1 << 20);
+    }
+
+    @Test
+    void blockWithAHoleIsDividedForAReaderWithoutOffsets() {
+        level = FeatureLevel.SAFEGUARDS;
+        run(
+                1,
+                script -> {
+                    List.of("b", "a", "b", "c", "b").forEach(key -> put(script, key, key));
+                    roll(script);
+                    compact(script);
+                    for (Machine node : script.cluster.machines) {
+                        Clients.Session session = script.clients.connect(node);
+                        var placed =
+                                (Reply.Batch)
+                                        script.clients.await(
+                                                session.send(new PlacedRead(TOPIC, 1, 0, 1_000)));
+                        var counted =
+                                (Reply.Batch)
+                                        script.clients.await(
+                                                session.send(new Command.Read(TOPIC, 1, 0, 1_000)));
+
+                        assertThat(SparseTopic.placed(placed))
+                                .isEqualTo(
+                                        Map.of(
+                                                placeOf(1),
+                                                "a",
+                                                placeOf(3),
+                                                "c",
+                                                new CursorPosition(1, 4),
+                                                "b"));
+                        assertThat(SparseTopic.consecutive(counted))
+                                .isEqualTo(Map.of(placeOf(1), "a"));
                     }
                 });
     }
@@ -358,7 +401,7 @@ final class ScriptedPlacesTest {
                 time,
                 3,
                 script -> {
-                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
+                    script.cluster.levels.upgrade(level);
                     script.clients.insist(new Command.Factor(replicas));
                     script.clients.insist(new Command.Register(TOPIC));
                     script.clients.insist(

@@ -25,8 +25,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -59,6 +66,7 @@ final class ClientCompressionTest {
                             proxies.add(proxy);
                             draft.clientAdvertise = "127.0.0.1:" + proxy.port();
                             draft.replicas = 1;
+                            draft.kafkaPort = 0;
                         });
         for (int id = 1; id <= 3; id++) {
             proxies.get(id - 1).redirectTo(nodes.node(id).clientPort());
@@ -193,6 +201,55 @@ final class ClientCompressionTest {
                         });
     }
 
+    @Test
+    void kafkaFetchFromAnotherNodeMovesOnlyCompressedBytes() {
+        optionsFor("relayed");
+        Map<String, Object> config =
+                Map.of(
+                        "bootstrap.servers",
+                        nodes.node(1).kafkaBootstrapServers(),
+                        "compression.type",
+                        "lz4",
+                        "batch.size",
+                        1 << 20,
+                        "linger.ms",
+                        60_000,
+                        "max.partition.fetch.bytes",
+                        PLAIN_BYTES / 4,
+                        "auto.offset.reset",
+                        "earliest");
+        try (var producer =
+                new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            EVENTS.forEach(
+                    event -> {
+                        var unused =
+                                producer.send(new ProducerRecord<>("relayed", event.toString()));
+                    });
+        }
+        WalrusClient holder = nodes.node(leaderOf("relayed")).client();
+        await(holder.send(new Command.Drain()));
+        await(holder.send(new Command.Undrain()));
+        traffic();
+
+        var values = new ArrayList<Buffer>();
+        try (var consumer =
+                new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            consumer.assign(List.of(new TopicPartition("relayed", 0)));
+            waitAtMost(Duration.ofSeconds(30))
+                    .until(
+                            () -> {
+                                consumer.poll(Duration.ofMillis(100))
+                                        .forEach(
+                                                record ->
+                                                        values.add(Buffer.buffer(record.value())));
+                                return values.size() >= COUNT;
+                            });
+        }
+
+        assertThat(values).isEqualTo(EVENTS);
+        assertThat(traffic()).isBetween(2 * COUNT, PLAIN_BYTES / 4);
+    }
+
     /** Creates the topic, and returns options for a node that does not lead it. */
     private static WalrusClientOptions optionsFor(String topic) {
         await(nodes.node(1).client().register(topic));
@@ -205,8 +262,11 @@ final class ClientCompressionTest {
     }
 
     private static RecordingProxy proxyFor(String topic) {
-        return proxies.get(
-                nodes.node(1).view().topic(topic).orElseThrow().lastSegment().leaderNode() % 3);
+        return proxies.get(leaderOf(topic) % 3);
+    }
+
+    private static int leaderOf(String topic) {
+        return nodes.node(1).view().topic(topic).orElseThrow().lastSegment().leaderNode();
     }
 
     private static List<Place> appendEach(WalrusClient client, String topic) {
@@ -238,7 +298,10 @@ final class ClientCompressionTest {
         assertThat(traffic()).as("the bytes of two hops").isBetween(1, 2 * PLAIN_BYTES / 4);
     }
 
+    /** Leaves out the JSON reports that the nodes exchange all the time. */
     private static int traffic() {
-        return proxies.stream().mapToInt(proxy -> proxy.take().length()).sum();
+        return proxies.stream()
+                .mapToInt(proxy -> proxy.take().replaceAll("\\{\"\\p{Print}*", "").length())
+                .sum();
     }
 }
