@@ -3,6 +3,7 @@ package io.walrus.it.disk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.PackJob;
 import io.walrus.node.storage.engine.SegmentStateException;
@@ -35,16 +36,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Interrupts the compression of a segment at each of its steps, on the simulated disk. */
+@ParameterizedClass(name = "level {0}")
+@ValueSource(ints = {FeatureLevel.RECOVERY, FeatureLevel.SAFEGUARDS})
 final class PackingFaultsTest {
 
     private static final StoredSegment SEGMENT = new StoredTopic("orders", 1).segment(1);
     private static final int COUNT = 200;
     private static final List<Entry> ENTRIES = entries();
+
+    private final int level;
+
+    PackingFaultsTest(int level) {
+        this.level = level;
+    }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
@@ -142,7 +152,7 @@ final class PackingFaultsTest {
         return entries;
     }
 
-    private static SimulatedDisk withSealedSegment(FsyncPolicy fsync) {
+    private SimulatedDisk withSealedSegment(FsyncPolicy fsync) {
         var node = new Node(new SimulatedDisk(1), fsync);
         for (int offset = 0; offset < COUNT; offset += 20) {
             List<ByteBuffer> batch =
@@ -155,7 +165,7 @@ final class PackingFaultsTest {
     }
 
     /** A store whose log runs only while the test waits for it. */
-    private static final class Node implements SimulatedWal.Tasks {
+    private final class Node implements SimulatedWal.Tasks {
         final SimulatedDisk disk;
         final SegmentStore store;
         private final Queue<Runnable> tasks = new ArrayDeque<>();
@@ -179,6 +189,7 @@ final class PackingFaultsTest {
                     log ->
                             SimulatedWal.open(
                                     log.fileBytes(64 << 10).reserve(0, ""), disk, this, 1));
+            store.packed().featureLevel(() -> level);
         }
 
         /** Returns whether the segment was packed without a failure. */
