@@ -16,7 +16,7 @@ public final class WriteCork {
     private WriteCork() {}
 
     /** Runs work that does not block, and then starts the writes that it has requested. */
-    public static void during(Runnable work) {
+    public static void around(Runnable work) {
         Set<SerialTask> outer = DEFERRED.get();
         var deferred = new LinkedHashSet<SerialTask>();
         DEFERRED.set(deferred);

@@ -13,9 +13,9 @@ class WriteCorkTest {
 
     @Test
     void requestsShareOneWriteWhenTheOutermostCorkIsRemoved() {
-        WriteCork.during(
+        WriteCork.around(
                 () -> {
-                    WriteCork.during(() -> WriteCork.request(write));
+                    WriteCork.around(() -> WriteCork.request(write));
                     WriteCork.request(write);
                     assertThat(writes).isZero();
                 });
@@ -29,7 +29,7 @@ class WriteCorkTest {
                     WriteCork.request(write);
                     throw new IllegalStateException();
                 };
-        assertThatIllegalStateException().isThrownBy(() -> WriteCork.during(failing));
+        assertThatIllegalStateException().isThrownBy(() -> WriteCork.around(failing));
         WriteCork.request(write);
         assertThat(writes).isEqualTo(2);
     }

@@ -230,7 +230,7 @@ final class RequestDispatcher {
             return;
         }
         if (batch.group == Verb.Group.WORK && requests.size() > 1) {
-            WriteCork.during(() -> askAll(requests, isWanted, settle, afterwards));
+            WriteCork.around(() -> askAll(requests, isWanted, settle, afterwards));
         } else {
             askAll(requests, isWanted, settle, afterwards);
         }
