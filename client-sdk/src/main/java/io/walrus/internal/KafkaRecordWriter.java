@@ -43,6 +43,8 @@ public final class KafkaRecordWriter {
     private int offsetDelta;
     private int bodyBytes;
 
+    public KafkaRecordWriter() {}
+
     /**
      * Fills in the header of a batch that belongs to no producer, at offset 0 and without an epoch.
      *

@@ -20,7 +20,7 @@ final class BatchCodecFuzzTest {
         Corpus.of(getClass(), "fuzz-codecs").feed(BatchCodecFuzzTest::isDecompressedAlike);
     }
 
-    /** The input is a codec and its data. What one node accepts, every other must read. */
+    /** The input is a codec and its data. Every node must read the data that one accepts. */
     @Fuzzed("fuzz-codecs")
     private static void isDecompressedAlike(byte[] input) {
         if (input.length == 0) {
