@@ -558,7 +558,7 @@ public final class Wal implements Closeable {
      * has no direct I/O, the writes go through the page cache.
      */
     public void useDirectIo() {
-        engine.directFiles().enable();
+        engine.useDirectIo();
     }
 
     /** Closes the files that were not used since the previous call. They reopen when needed. */

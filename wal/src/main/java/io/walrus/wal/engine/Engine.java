@@ -547,8 +547,8 @@ public final class Engine {
         return sharedLogs;
     }
 
-    public DirectFiles directFiles() {
-        return directFiles;
+    public void useDirectIo() {
+        directFiles.enable();
     }
 
     public FileLimits fileLimits() {
