@@ -32,7 +32,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 final class KafkaWarmUp {
     private static final int PRODUCE_VERSION = 12;
     private static final int FETCH_VERSION = 17;
-    private static final int RECORDS_PER_BATCH = 16;
+    private static final int RECORDS_PER_BATCH = 24;
     private static final int TIMEOUT_MILLIS = 10_000;
     private static final int FETCH_BYTES = 1 << 20;
 
@@ -100,7 +100,7 @@ final class KafkaWarmUp {
                 records,
                 i ->
                         new SimpleRecord(
-                                1_000L + i, i % 2 == 0 ? null : new byte[8], new byte[20 * i]));
+                                1_000L + i, i % 2 == 0 ? null : new byte[8], new byte[10 * i]));
         return MemoryRecords.withIdempotentRecords(codec, producerId, (short) 0, sequence, records);
     }
 
