@@ -33,7 +33,7 @@ final class BenchOptions {
               --quick             1 round of 1 s after 0.5 s, small fills: a smoke test, not a measurement
               --check             exit 1 if a target is missed
               --list              print rows and engines, measure nothing
-            usage: node | client | cluster | servers | kafka [options] measure what goes over the wire; an unknown option prints them
+            usage: node | client | cluster | servers | kafka | link [options] measure what goes over the wire; an unknown option prints them
             """;
 
     /** What to do. */

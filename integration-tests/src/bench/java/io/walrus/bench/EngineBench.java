@@ -48,7 +48,7 @@ public final class EngineBench {
         if (args.length > 0 && args[0].equals("servers")) {
             System.exit(ServersBench.run(args, System.out, System.err));
         }
-        if (args.length > 0 && args[0].equals("kafka")) {
+        if (args.length > 0 && (args[0].equals("kafka") || args[0].equals("link"))) {
             System.exit(KafkaBench.run(args, System.out, System.err));
         }
         if (args.length > 0 && args[0].equals("topics")) {

@@ -92,13 +92,16 @@ final class EngineRows {
                         "artemis-mapped",
                         "kafka",
                         "kafka-default"));
-        return appends(
+        return new Row(
                 "no-sync",
                 "no sync, 10 threads, own topic each",
+                RATE,
+                "appends/s",
                 "pwrite",
                 COSTS,
-                new Target.RatioAtLeast(2),
-                all);
+                List.of(new Target.RatioAtLeast(2), new Target.RatioToAtLeast("chronicle", 1.2)),
+                all,
+                RunDirectory::run);
     }
 
     private Row durable(int threads, double times) {

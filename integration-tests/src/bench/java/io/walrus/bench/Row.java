@@ -95,6 +95,18 @@ record Row(
             double median = scores.ratios(label, reference, metric).median();
             return word(median >= ratio.times()) + " ≥ " + Table.number(ratio.times()) + "×";
         }
+        if (target instanceof Target.RatioToAtLeast ratio) {
+            if (!scores.has(ratio.label())) {
+                return "no " + ratio.label();
+            }
+            Spread ratios = scores.ratios(label, ratio.label(), metric);
+            return "%s ≥ %s× %s with %s"
+                    .formatted(
+                            word(ratios.median() >= ratio.times()),
+                            Table.number(ratio.times()),
+                            ratio.label(),
+                            ratios.text("%.2f"));
+        }
         if (target instanceof Target.AtLeast least) {
             double median = scores.spread(label, least.metric()).median();
             return word(median >= least.value()) + " ≥ " + Table.number(least.value());

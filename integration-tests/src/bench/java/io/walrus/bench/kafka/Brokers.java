@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.io.FileUtils;
 import org.apache.kafka.clients.admin.Admin;
@@ -241,14 +242,16 @@ final class Brokers implements AutoCloseable {
                 .get();
     }
 
-    /** Returns the size of the topic on the first node, as DescribeLogDirs reports it. */
+    /** Returns the size of the topic's largest replica, as DescribeLogDirs reports it. */
     long storedBytes(String topic) throws ExecutionException, InterruptedException {
-        return admin.describeLogDirs(List.of(1)).allDescriptions().get().values().stream()
+        List<Integer> ids = IntStream.rangeClosed(1, nodes).boxed().toList();
+        return admin.describeLogDirs(ids).allDescriptions().get().values().stream()
                 .flatMap(dirs -> dirs.values().stream())
                 .flatMap(logDir -> logDir.replicaInfos().entrySet().stream())
                 .filter(replica -> replica.getKey().topic().equals(topic))
                 .mapToLong(replica -> replica.getValue().size())
-                .sum();
+                .max()
+                .orElse(0);
     }
 
     /** Returns the number of records in the topic, apart from those of {@link #createTopic}. */

@@ -2,8 +2,10 @@ package io.walrus.bench.kafka;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.walrus.bench.EngineBench;
 import io.walrus.bench.kafka.KafkaRow.Measure;
 import io.walrus.bench.kafka.KafkaRow.Workload;
+import io.walrus.bench.machine.LimitedLink;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
 import java.io.IOException;
@@ -29,6 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class KafkaBench {
     private static final long FIRST_RUN_RECORDS = 5_000;
+    private static final long LINK_RECORDS = 300_000;
 
     private record Run(Brokers.Kind system, Workload workload) {}
 
@@ -56,12 +59,14 @@ public final class KafkaBench {
     }
 
     /** Runs the suite and returns the exit code. */
-    public static int run(String[] args, PrintStream out, PrintStream progress) throws IOException {
+    public static int run(String[] args, PrintStream out, PrintStream progress)
+            throws IOException, InterruptedException {
+        boolean needsLink = args[0].equals("link");
         KafkaOptions options;
         List<KafkaRow> rows;
         try {
             options = new KafkaOptions(List.of(args).subList(1, args.length));
-            rows = options.select(KafkaRow.all());
+            rows = options.select(needsLink ? KafkaRow.onLimitedLink() : KafkaRow.all());
         } catch (IllegalArgumentException badArgument) {
             progress.println(badArgument.getMessage() + "\n" + KafkaOptions.USAGE);
             return 2;
@@ -69,6 +74,9 @@ public final class KafkaBench {
         if (options.list) {
             rows.forEach(row -> out.printf("%-22s %s%n", row.name(), row.measure().unit));
             return 0;
+        }
+        if (needsLink && !LimitedLink.isInUse()) {
+            return LimitedLink.run(EngineBench.class, List.of(args), progress);
         }
         // The clients warn about every connection attempt while a server is still starting.
         ((Logger) LoggerFactory.getLogger(NetworkClient.class)).setLevel(Level.ERROR);
@@ -83,7 +91,8 @@ public final class KafkaBench {
         String report = header + bench.results.table();
         out.print(report);
         Files.writeString(
-                options.results.resolve("kafka-" + System.currentTimeMillis() + ".md"), report);
+                options.results.resolve(args[0] + "-" + System.currentTimeMillis() + ".md"),
+                report);
         return isComplete && (!options.check || bench.results.reachesAllTargets()) ? 0 : 1;
     }
 
@@ -152,7 +161,7 @@ public final class KafkaBench {
                 Brokers brokers = new Brokers(system, nodes, isDurable, options);
                 clusters.add(brokers);
                 brokers.start(usesClassArchive());
-                }
+            }
             warmUp(clusters, workloads);
             for (int gib : options.warmGib) {
                 measureRounds(clusters, workloads, gib);
@@ -220,9 +229,56 @@ public final class KafkaBench {
         if (measures.stream().anyMatch(small::contains)) {
             commitSmallTransactions(brokers, workload, isMeasured);
         }
-        if (!small.containsAll(measures)) {
+        if (LimitedLink.isInUse()) {
+            transferOverLink(brokers, workload, isMeasured);
+        } else if (!small.containsAll(measures)) {
             produceAndConsume(brokers, workload, isMeasured);
         }
+    }
+
+    /** Every run has the same size, so that connecting and joining weigh the same in each. */
+    private void transferOverLink(Brokers brokers, Workload workload, boolean isMeasured)
+            throws Exception {
+        long records = Math.min(LINK_RECORDS, recordsMax());
+        String topic = brokers.createTopic(workload.partitions(), Map.of());
+        long start = LimitedLink.bytesWhenIdle();
+        double produceRate = produce(brokers, topic, workload, records);
+        long acknowledged = LimitedLink.bytes();
+        long replicated = LimitedLink.bytesWhenIdle();
+        long fetchMillis =
+                tools.consume(brokers, topic, records + workload.partitions()).fetchMillis();
+        long fetchedBytes = LimitedLink.bytesWhenIdle() - replicated;
+        brokers.deleteTopic(topic);
+        if (isMeasured) {
+            double payloadBytes = records * tools.payloadBytes();
+            double consumeRate = records * 1000.0 / fetchMillis;
+            reportLinkRate(
+                    brokers,
+                    new KafkaRow(Measure.LINK_PRODUCE, workload),
+                    produceRate,
+                    (double) (acknowledged - start) / records);
+            reportLinkRate(
+                    brokers,
+                    new KafkaRow(Measure.LINK_CONSUME, workload),
+                    consumeRate,
+                    (double) fetchedBytes / records);
+            report(
+                    brokers,
+                    Measure.BYTES_PRODUCE,
+                    workload,
+                    (replicated - start) / payloadBytes,
+                    "");
+            report(brokers, Measure.BYTES_CONSUME, workload, fetchedBytes / payloadBytes, "");
+        }
+    }
+
+    private void reportLinkRate(Brokers brokers, KafkaRow row, double rate, double bytesPerRecord) {
+        double share = rate * bytesPerRecord / LimitedLink.BYTES_PER_SECOND;
+        if (brokers.kind == Brokers.Kind.WALRUS) {
+            results.addLinkShare(row, memoryName, share);
+        }
+        String note = ", using " + Math.round(100 * share) + "% of the link";
+        report(brokers, row.measure(), row.workload(), rate, note);
     }
 
     private void commitSmallTransactions(Brokers brokers, Workload workload, boolean isMeasured)
@@ -397,7 +453,7 @@ public final class KafkaBench {
             results.add(row, memoryName, brokers.kind, score);
             progress.printf(
                     Locale.ROOT,
-                    "%s %s: %,.1f %s%s%n",
+                    "%s %s: " + measure.numberFormat() + " %s%s%n",
                     row.name(),
                     brokers.kind.label(),
                     score,

@@ -16,6 +16,7 @@ final class KafkaOptions {
     static final String USAGE =
             """
             usage: kafka [options]   Kafka's performance tools against Walrus and Kafka
+                   link [options]    the same over a link of 1 Gbit/s, counting its bytes; needs root
               --rows a,b            only these rows; * matches any text, as in 'durable-*,*-lz4-n1-*'
               --list                print the rows and measure nothing
               --only SYSTEM         run only walrus or only kafka, and the baseline if there is one
@@ -92,8 +93,7 @@ final class KafkaOptions {
         }
         // Transactions, compression and compaction belong to the same release.
         baselineRunsAllRows =
-                baseline.filter(build -> build.hasPackage("io.walrus.cli.transaction"))
-                        .isPresent();
+                baseline.filter(build -> build.hasPackage("io.walrus.cli.transaction")).isPresent();
     }
 
     private void set(String name, String value) {

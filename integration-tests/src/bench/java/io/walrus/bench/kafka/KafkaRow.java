@@ -7,6 +7,8 @@ import java.util.Locale;
 /** One line of the result table: what is measured, and under which load. */
 record KafkaRow(Measure measure, Workload workload) {
 
+    private static final String BYTES_UNIT = "network bytes per byte";
+
     /** The cluster and the topic that a run uses. */
     record Workload(int nodes, int partitions, String codec, boolean isDurable) {}
 
@@ -15,6 +17,10 @@ record KafkaRow(Measure measure, Workload workload) {
         DURABLE("durable-%3$s-n%1$d-p%2$d", "records/s", 3),
         PRODUCE("produce-%3$s-n%1$d-p%2$d", "records/s", 1),
         CONSUME("consume-%3$s-n%1$d-p%2$d", "records/s", 1),
+        LINK_PRODUCE("link-produce-%3$s", "records/s", 1.1),
+        LINK_CONSUME("link-consume-%3$s", "records/s", 1.1),
+        BYTES_PRODUCE("bytes-produce-%3$s", BYTES_UNIT, 1.1),
+        BYTES_CONSUME("bytes-consume-%3$s", BYTES_UNIT, 1.1),
         TXN_COMMITS("txn-commits-%4$s-n%1$d", "commits/s", 2),
         TXN_P50("txn-p50-%4$s-n%1$d", "µs", 1),
         TXN_P99("txn-p99-%4$s-n%1$d", "µs", 1),
@@ -25,8 +31,10 @@ record KafkaRow(Measure measure, Workload workload) {
         MEMORY_IDLE("memory-idle-n%d", "MiB per node", 0.5),
         MEMORY_BUSY("memory-busy-n%d", "MiB per node", 0.5),
         MEMORY_ANONYMOUS("memory-anonymous-n%d", "MiB per node", Double.NaN),
-        DISK("disk-%3$s", "% of the payload", 1.2),
-        COLD_READ("cold-read", "records/s", 1),
+        DISK("disk-%3$s", "% of the payload", 1),
+        COLD_READ("cold-read", "records/s", 1.2),
+        LINK_HISTORY("link-history", "records/s", 1.1),
+        BYTES_HISTORY("bytes-history", BYTES_UNIT, 0.25),
         P99_COMPRESSING("p99-compressing", "% of the p99 without", Double.NaN),
         P99_COMPACTING("p99-compacting", "% of the p99 without", Double.NaN),
         COMPACT("compact-10m", "ms", 1),
@@ -45,6 +53,14 @@ record KafkaRow(Measure measure, Workload workload) {
 
         boolean isRate() {
             return unit.endsWith("/s");
+        }
+
+        boolean needsLimitedLink() {
+            return nameFormat.startsWith("link-") || unit.equals(BYTES_UNIT);
+        }
+
+        String numberFormat() {
+            return unit.equals(BYTES_UNIT) ? "%.3f" : this == DISK ? "%.1f" : "%,.0f";
         }
 
         boolean isTransactional() {
@@ -95,7 +111,9 @@ record KafkaRow(Measure measure, Workload workload) {
             rows.add(new KafkaRow(Measure.DISK, new Workload(1, 1, codec, false)));
         }
         for (Measure measure : Measure.values()) {
-            if (measure.isOfSealedData() && measure != Measure.DISK) {
+            if (measure.isOfSealedData()
+                    && measure != Measure.DISK
+                    && !measure.needsLimitedLink()) {
                 rows.add(new KafkaRow(measure, new Workload(1, 1, "none", false)));
             }
         }
@@ -111,9 +129,27 @@ record KafkaRow(Measure measure, Workload workload) {
         return rows;
     }
 
+    /** Returns the rows of the {@code link} suite. */
+    static List<KafkaRow> onLimitedLink() {
+        List<KafkaRow> rows = new ArrayList<>();
+        for (Measure measure : Measure.values()) {
+            if (measure.needsLimitedLink() && measure.isOfSealedData()) {
+                rows.add(new KafkaRow(measure, new Workload(3, 1, "none", false)));
+            } else if (measure.needsLimitedLink()) {
+                for (String codec : List.of("lz4", "zstd")) {
+                    rows.add(new KafkaRow(measure, new Workload(3, 12, codec, false)));
+                }
+            }
+        }
+        return rows;
+    }
+
     /** Returns the target for the ratio of Walrus to Kafka, or NaN if there is none. */
     double target() {
-        return measure == Measure.CONSUME && workload.nodes() == 1 ? 1.2 : measure.target;
+        boolean mustLead =
+                measure == Measure.CONSUME
+                        || (measure == Measure.PRODUCE && workload.partitions() > 1);
+        return mustLead && workload.nodes() == 1 ? 1.2 : measure.target;
     }
 
     String name() {

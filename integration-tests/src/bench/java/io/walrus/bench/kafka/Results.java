@@ -9,6 +9,9 @@ import java.util.Map;
 
 /** The scores of every round, and the table that summarises them. */
 final class Results {
+    /** The share of a limited link from which it counts as full. */
+    private static final double FULL_LINK = 0.9;
+
     private record Line(KafkaRow row, String memory) {}
 
     private record Series(Line line, Brokers.Kind system) {}
@@ -16,6 +19,7 @@ final class Results {
     private final List<KafkaRow> rows;
     private final List<Brokers.Kind> others;
     private final Map<Series, List<Double>> scores = new LinkedHashMap<>();
+    private final Map<Line, List<Double>> linkShares = new LinkedHashMap<>();
 
     Results(List<KafkaRow> rows, List<Brokers.Kind> systems) {
         this.rows = rows;
@@ -28,8 +32,14 @@ final class Results {
                 .add(score);
     }
 
+    /** Records the share of the limited link that Walrus used in a round. */
+    void addLinkShare(KafkaRow row, String memory, double share) {
+        linkShares.computeIfAbsent(new Line(row, memory), line -> new ArrayList<>()).add(share);
+    }
+
     boolean reachesAllTargets() {
-        return lines().stream().allMatch(line -> !hasTarget(line) || reachesTarget(line));
+        return lines().stream()
+                .allMatch(line -> !hasTarget(line) || reachesTarget(line) || fillsLink(line));
     }
 
     /** Returns a Markdown table of medians, each with its minimum and maximum. */
@@ -41,7 +51,7 @@ final class Results {
                 .append("---|\n");
         for (Line line : lines()) {
             KafkaRow row = line.row();
-            String format = row.measure() == KafkaRow.Measure.DISK ? "%.1f" : "%,.0f";
+            String format = row.measure().numberFormat();
             List<String> cells =
                     new ArrayList<>(
                             List.of("`" + row.name() + "`", line.memory(), row.measure().unit));
@@ -68,6 +78,9 @@ final class Results {
         if (!hasTarget(line)) {
             return "";
         }
+        if (!reachesTarget(line) && fillsLink(line)) {
+            return "reached the link's limit";
+        }
         return (reachesTarget(line) ? "reached " : "missed ")
                 + (line.row().measure().isRate() ? "≥ " : "≤ ")
                 + line.row().target();
@@ -82,6 +95,12 @@ final class Results {
         double ratio = ratios(line, Brokers.Kind.KAFKA).median();
         KafkaRow row = line.row();
         return row.measure().isRate() ? ratio >= row.target() : ratio <= row.target();
+    }
+
+    /** Filling the link with many more bytes than Kafka needs does not count. */
+    private boolean fillsLink(Line line) {
+        return Spread.of(linkShares.getOrDefault(line, List.of())).median() >= FULL_LINK
+                && ratios(line, Brokers.Kind.KAFKA).median() >= FULL_LINK;
     }
 
     private Spread ratios(Line line, Brokers.Kind other) {

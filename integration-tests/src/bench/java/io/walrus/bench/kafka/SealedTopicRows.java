@@ -2,6 +2,7 @@ package io.walrus.bench.kafka;
 
 import io.walrus.bench.kafka.KafkaRow.Measure;
 import io.walrus.bench.kafka.KafkaRow.Workload;
+import io.walrus.bench.machine.LimitedLink;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -35,13 +36,19 @@ final class SealedTopicRows {
                 if (!rows.stream().allMatch(row -> options.canRun(system, row))) {
                     continue;
                 }
-                var brokers = new Brokers(system, 1, false, options);
+                var brokers = new Brokers(system, rows.get(0).workload().nodes(), false, options);
                 servers.add(new Server(brokers, new SealedTopics(brokers)));
                 brokers.start(false);
                 if (rows.stream().anyMatch(row -> row.measure() == Measure.DISK)) {
                     // The first topic makes either system create files that later ones share.
                     servers.get(servers.size() - 1).data().diskPercent("none");
                 }
+            }
+            if (LimitedLink.isInUse()) {
+                for (Server server : servers) {
+                    server.data().writeEvents("none");
+                }
+                warmUpReads();
             }
             for (KafkaRow row : rows) {
                 if (row.measure() == Measure.COLD_READ) {
@@ -71,6 +78,8 @@ final class SealedTopicRows {
                 switch (row.measure()) {
                     case DISK -> data.diskPercent(row.workload().codec());
                     case COLD_READ -> data.read(data.histories().get(round + 1));
+                    case LINK_HISTORY -> data.read(data.histories().get(0));
+                    case BYTES_HISTORY -> data.networkBytesPerByte(data.histories().get(0));
                     case P99_COMPRESSING -> data.p99PercentWhileCompressing();
                     case P99_COMPACTING -> data.p99PercentWhileCompacting(RECORDS / 4, KEYS / 4);
                     case COMPACT -> data.compactionMillis(RECORDS, KEYS);
@@ -89,6 +98,10 @@ final class SealedTopicRows {
             }
             server.brokers().restartCold();
         }
+        warmUpReads();
+    }
+
+    private void warmUpReads() throws Exception {
         // In turns, so that neither server is idle for long before the first round.
         long end = System.nanoTime() + (long) (servers.size() * options.warmupSeconds * 1e9);
         do {

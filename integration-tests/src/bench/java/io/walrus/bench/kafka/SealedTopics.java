@@ -2,6 +2,7 @@ package io.walrus.bench.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.walrus.bench.machine.LimitedLink;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Measures what one server does with sealed segments: their size, a read from a cold cache, their
+ * Measures what one system does with sealed segments: their size, a read from a cold cache, their
  * compaction, and the effect of that work on appends. Every topic has one partition.
  */
 final class SealedTopics {
@@ -42,8 +43,8 @@ final class SealedTopics {
     private static final int APPENDS_PER_CHECK = 1_000;
     private static final long APPEND_INTERVAL_NANOS = 500_000;
 
-    /** A topic, and the number of records that were written to it. */
-    record History(String topic, long records) {}
+    /** A topic, and the number and total size of the values that were written to it. */
+    record History(String topic, long records, long payloadBytes) {}
 
     private final Brokers brokers;
     private final Random random = new Random(1);
@@ -60,24 +61,32 @@ final class SealedTopics {
      */
     double diskPercent(String codec) throws Exception {
         long before = brokers.diskBytes();
-        long[] payloadBytes = {0};
+        History history = writeEvents(brokers.kind == Brokers.Kind.KAFKA ? "zstd" : codec);
+        return 100.0 * (brokers.diskBytes() - before) / history.payloadBytes();
+    }
+
+    /** Writes distinct events to a new topic, and waits until Walrus has compressed them. */
+    History writeEvents(String codec) throws Exception {
         History history =
                 write(
                         Map.of(),
-                        brokers.kind == Brokers.Kind.KAFKA ? "zstd" : codec,
+                        codec,
                         EVENT_BYTES / EVENT_BYTES_EACH,
                         number -> new byte[0],
-                        number -> {
-                            byte[] event = event(EVENT_BYTES_EACH);
-                            payloadBytes[0] += event.length;
-                            return event;
-                        });
+                        number -> event(EVENT_BYTES_EACH));
         histories.add(history);
-        awaitCompression(history.topic(), payloadBytes[0]);
-        return 100.0 * (brokers.diskBytes() - before) / payloadBytes[0];
+        awaitCompression(history.topic(), history.payloadBytes());
+        return history;
     }
 
-    /** The topics that {@link #diskPercent} has written. */
+    /** Reads a topic, and returns the bytes on the limited link for each byte of its payload. */
+    double networkBytesPerByte(History history) throws IOException, InterruptedException {
+        long before = LimitedLink.bytesWhenIdle();
+        read(history);
+        return (double) (LimitedLink.bytesWhenIdle() - before) / history.payloadBytes();
+    }
+
+    /** The topics that {@link #writeEvents} has written. */
     List<History> histories() {
         return List.copyOf(histories);
     }
@@ -245,13 +254,15 @@ final class SealedTopics {
             throws Exception {
         String topic = brokers.createTopic(1, configs);
         brokers.configure(topic, Map.of("segment.bytes", SEGMENT_BYTES));
+        long payloadBytes = 0;
         try (var producer = producer(Map.of("compression.type", codec))) {
             for (long number = 0; number < records; number++) {
                 byte[] key = keys.apply(number);
+                byte[] value = values.apply(number);
+                payloadBytes += value.length;
                 var unused =
                         producer.send(
-                                new ProducerRecord<>(
-                                        topic, key.length == 0 ? null : key, values.apply(number)));
+                                new ProducerRecord<>(topic, key.length == 0 ? null : key, value));
             }
             producer.flush();
             long stored = brokers.recordCount(topic, 1);
@@ -264,7 +275,7 @@ final class SealedTopics {
             producer.send(new ProducerRecord<>(topic, new byte[1], new byte[1])).get();
             brokers.configure(topic, Map.of("segment.ms", "604800000"));
         }
-        return new History(topic, records);
+        return new History(topic, records, payloadBytes);
     }
 
     /** Waits until the topic is much smaller than its payload, and has stopped shrinking. */

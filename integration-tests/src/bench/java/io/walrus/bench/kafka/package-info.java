@@ -30,6 +30,11 @@
  *   <li>{@code p99} appends one record at a time to another topic, 2,000 times per second, first
  *       without and then throughout a rewrite: the compression of 160 MB, or the compaction of 2.5
  *       million records.
+ *   <li>The {@code link} suite has three nodes that share a {@code LimitedLink} with the clients. A
+ *       run produces 300,000 records to 12 partitions and consumes them once. {@code bytes} divides
+ *       all traffic, until the last replica has caught up, by the size of the values. It includes
+ *       the heartbeats of the idle clusters. {@code history} reads the events of {@code disk},
+ *       which both systems receive uncompressed.
  * </ul>
  *
  * <p>Each server has {@code -Xmx1g} and otherwise the JVM options of its own start script. Kafka

@@ -67,6 +67,25 @@ final class AppendRuns {
         };
     }
 
+    /** Appends one entry at a time, while this many other processes compete for the processors. */
+    static double[] onBusyHost(LogServer server, String log, Span span, int processes)
+            throws IOException {
+        List<Process> spinners = new ArrayList<>();
+        try {
+            while (spinners.size() < processes) {
+                // The loop also ends if the harness is killed.
+                spinners.add(
+                        new ProcessBuilder("sh", "-c", "while kill -0 $PPID; do :; done").start());
+            }
+            return new double[] {
+                pipeline(server, log, ENTRY_BYTES, 1, span.start()) / span.seconds()
+            };
+        } finally {
+            spinners.forEach(Process::destroyForcibly);
+            spinners.forEach(spinner -> spinner.onExit().join());
+        }
+    }
+
     /** Each connection appends to a log of its own. */
     static double[] manyConnections(LogServer server, String log, Span span)
             throws IOException, InterruptedException {

@@ -67,6 +67,8 @@ record ServerRow(
                         true,
                         NOTHING,
                         AppendRuns::oneInFlight),
+                onBusyHost(2, 1),
+                onBusyHost(8, 0.8),
                 new ServerRow(
                         "end-to-end",
                         "from when an entry of 100 bytes was due, 10,000 a second, until a consumer has it, no sync: µs",
@@ -133,6 +135,19 @@ record ServerRow(
                         false,
                         ReadRuns.SHARED,
                         ReadRuns::groups));
+    }
+
+    private static ServerRow onBusyHost(int processes, double aim) {
+        return new ServerRow(
+                "busy-" + processes,
+                "append of 100 bytes, one in flight, durable, beside %d spinning processes"
+                        .formatted(processes),
+                true,
+                RATE,
+                false,
+                NOTHING,
+                (server, log, span) -> AppendRuns.onBusyHost(server, log, span, processes),
+                aim);
     }
 
     /** Returns the columns to which the aim applies: p99 and p99.9, or the rate. */

@@ -15,6 +15,7 @@
  *       them durably. Every entry must be finished.
  *   <li>In {@code one-in-flight}, one connection appends 100 bytes and waits for the
  *       acknowledgement.
+ *   <li>In {@code busy-N}, it does so durably while N shell loops spin. The aims assume two cores.
  *   <li>In {@code end-to-end}, a producer sends 10,000 entries of 100 bytes per second without
  *       waiting. Each is timed from its scheduled send time until a consumer has it.
  * </ul>

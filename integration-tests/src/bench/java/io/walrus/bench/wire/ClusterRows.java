@@ -38,6 +38,12 @@ final class ClusterRows {
     private ClusterRows() {}
 
     static List<WireRow> all() {
+        List<WireRow> rows = new ArrayList<>(onLoopback());
+        rows.addAll(CloudRows.all());
+        return rows;
+    }
+
+    private static List<WireRow> onLoopback() {
         return List.of(
                 pipelined("replicated", "in a majority's memory", "none", false),
                 pipelined("replicated-durable", "on a majority's disks", "each", true),
@@ -260,19 +266,26 @@ final class ClusterRows {
         }
     }
 
-    private static void expectOk(String request, String reply) throws IOException {
+    static void expectOk(String request, String reply) throws IOException {
         if (!reply.startsWith("OK")) {
             throw new IOException("expected OK for " + request + ", got " + reply);
         }
     }
 
     /** Three nodes that know each other. */
-    private static final class Three implements Closeable {
+    static final class Three implements Closeable {
         private final List<Server> nodes = new ArrayList<>();
+        private final int[] ports = Peers.freePortPairs(3);
+        private final Hosts hosts;
 
         private final AtomicInteger topics = new AtomicInteger();
 
         Three(WireBench.Setting setting, String fsync, int replicas) throws Exception {
+            this(setting, fsync, replicas, Hosts.LOCAL);
+        }
+
+        Three(WireBench.Setting setting, String fsync, int replicas, Hosts hosts) throws Exception {
+            this.hosts = hosts;
             for (int id = 1; id <= 3; id++) {
                 List<String> flags =
                         new ArrayList<>(
@@ -283,13 +296,18 @@ final class ClusterRows {
                                         Integer.toString(replicas),
                                         "--node-id",
                                         Integer.toString(id)));
+                int port = ports[id - 1];
+                flags.addAll(List.of("--client-port", Integer.toString(port)));
+                flags.addAll(List.of("--client-advertise", address(port)));
+                flags.addAll(List.of("--raft-port", Integer.toString(port + 1)));
+                flags.addAll(List.of("--raft-advertise-host", address(port + 1)));
                 if (id > 1) {
-                    flags.addAll(List.of("--join", nodes.get(0).raft()));
+                    flags.addAll(List.of("--join", address(ports[0] + 1)));
                 }
-                nodes.add(Server.node(setting, Map.of(), flags.toArray(String[]::new)));
+                nodes.add(Server.node(setting.build(), setting.dir(), Map.of(), hosts, flags));
             }
             long began = System.nanoTime();
-            try (Driver first = new Driver(nodes.get(0).port())) {
+            try (Driver first = new Driver(ports[0])) {
                 while (!MEMBERS.matcher(first.ask("METRICS")).find()) {
                     if (System.nanoTime() - began > READY_NANOS_MAX) {
                         throw new IOException("the three nodes did not find each other");
@@ -297,6 +315,10 @@ final class ClusterRows {
                     TimeUnit.MILLISECONDS.sleep(100);
                 }
             }
+        }
+
+        private String address(int port) throws IOException {
+            return "127.0.0.1:" + hosts.advertised(port);
         }
 
         /** Runs at the leader of a new topic, and then deletes the topic. */
@@ -313,12 +335,14 @@ final class ClusterRows {
 
         /** Creates the topic and connects to the node that leads it. */
         Driver atLeaderOf(String topic) throws IOException {
-            try (Driver any = new Driver(nodes.get(0).port())) {
+            try (Driver any = new Driver(ports[0])) {
                 any.ask("REGISTER " + topic);
-                Matcher leader = LEADER.matcher(any.ask("STATE " + topic));
-                return new Driver(
-                        nodes.get(leader.find() ? Integer.parseInt(leader.group(1)) - 1 : 0)
-                                .port());
+                String state = any.ask("STATE " + topic);
+                Matcher leader = LEADER.matcher(state);
+                if (!leader.find()) {
+                    throw new IOException("expected the leader of " + topic + ", got " + state);
+                }
+                return new Driver(hosts.advertised(ports[Integer.parseInt(leader.group(1)) - 1]));
             }
         }
 

@@ -73,24 +73,29 @@ public final class Driver implements Closeable {
         write(ByteBuffer.wrap(frames.toByteArray()));
         List<String> replies = new ArrayList<>();
         while (replies.size() < requests.size()) {
-            replies.add(reply());
+            replies.add(new String(reply(), StandardCharsets.UTF_8));
         }
         return replies;
     }
 
     /** Sends a frame and returns the reply. */
     String send(byte[] frame) throws IOException {
+        return new String(exchange(frame), StandardCharsets.UTF_8);
+    }
+
+    /** Sends a frame and returns the bytes of the reply. */
+    byte[] exchange(byte[] frame) throws IOException {
         write(ByteBuffer.wrap(frame));
         return reply();
     }
 
-    private String reply() throws IOException {
+    private byte[] reply() throws IOException {
         while (!hasReply()) {
             read();
         }
         byte[] body = new byte[in.getInt()];
         in.get(body);
-        return new String(body, StandardCharsets.UTF_8);
+        return body;
     }
 
     /**

@@ -6,6 +6,7 @@ import io.nats.client.JetStream;
 import io.nats.client.JetStreamOptions;
 import io.nats.client.Nats;
 import io.nats.client.Options;
+import io.nats.client.api.ClusterInfo;
 import io.nats.client.api.StorageType;
 import io.nats.client.api.StreamConfiguration;
 import java.io.Closeable;
@@ -38,11 +39,17 @@ public final class NatsCluster implements Closeable {
     private final String addresses;
     private final Path binary;
     private final int[] ports;
+    private final Hosts hosts;
 
     /**
      * @param isDurable an ack means that a majority has synced the entry
      */
     public NatsCluster(Path parent, boolean isDurable) throws Exception {
+        this(parent, isDurable, Hosts.LOCAL);
+    }
+
+    NatsCluster(Path parent, boolean isDurable, Hosts hosts) throws Exception {
+        this.hosts = hosts;
         binary = binary();
         dir = Files.createTempDirectory(parent, "nats");
         ports = Peers.freePortPairs(3);
@@ -61,7 +68,7 @@ public final class NatsCluster implements Closeable {
                     server_name: n%d
                     listen: 127.0.0.1:%d
                     jetstream { store_dir: "%s", sync_interval: %s }
-                    cluster { name: bench, listen: 127.0.0.1:%d, routes: [nats://127.0.0.1:%d, nats://127.0.0.1:%d, nats://127.0.0.1:%d] }
+                    cluster { name: bench, listen: 127.0.0.1:%d, advertise: "127.0.0.1:%d", routes: [nats://127.0.0.1:%d, nats://127.0.0.1:%d, nats://127.0.0.1:%d] }
                     """
                             .formatted(
                                     i,
@@ -69,16 +76,18 @@ public final class NatsCluster implements Closeable {
                                     dir.resolve("store" + i),
                                     isDurable ? "always" : "2m",
                                     ports[i] + 1,
-                                    ports[0] + 1,
-                                    ports[1] + 1,
-                                    ports[2] + 1));
+                                    hosts.advertised(ports[i] + 1),
+                                    hosts.advertised(ports[0] + 1),
+                                    hosts.advertised(ports[1] + 1),
+                                    hosts.advertised(ports[2] + 1)));
             processes.add(start(i));
         }
     }
 
     private Process start(int node) throws IOException {
+        Path config = dir.resolve("server" + node + ".conf");
         return new ProcessBuilder(
-                        binary.toString(), "-c", dir.resolve("server" + node + ".conf").toString())
+                        hosts.command(List.of(binary.toString(), "-c", config.toString())))
                 .redirectErrorStream(true)
                 .redirectOutput(
                         ProcessBuilder.Redirect.appendTo(
@@ -142,24 +151,8 @@ public final class NatsCluster implements Closeable {
         }
     }
 
-    /** Creates the stream, and returns the index of its leader. */
-    private int create(StreamConfiguration stream) throws Exception {
-        Connection any = connect(addresses);
-        try {
-            String leader =
-                    any.jetStreamManagement().addStream(stream).getClusterInfo().getLeader();
-            if (leader == null) {
-                throw new IOException("stream " + stream.getName() + " has no leader yet");
-            }
-            return Integer.parseInt(leader.substring(1));
-        } finally {
-            any.close();
-        }
-    }
-
-    /** Connects to the leader of a new stream with three replicas. Closing deletes the stream. */
-    Peers.Publisher client(int thread) throws Exception {
-        String subject = "t" + thread + "-" + System.nanoTime();
+    /** Creates a stream with three replicas, and connects to its leader. */
+    Connection atLeaderOf(String subject) throws Exception {
         StreamConfiguration stream =
                 StreamConfiguration.builder()
                         .name(subject)
@@ -167,7 +160,32 @@ public final class NatsCluster implements Closeable {
                         .replicas(3)
                         .storageType(StorageType.File)
                         .build();
-        Connection connection = connect(address(whenStarted(() -> create(stream))));
+        return whenStarted(() -> atLeader(create(stream)));
+    }
+
+    private ClusterInfo create(StreamConfiguration stream) throws Exception {
+        Connection any = connect(addresses);
+        try {
+            return any.jetStreamManagement().addStream(stream).getClusterInfo();
+        } finally {
+            any.close();
+        }
+    }
+
+    /** Connects to the leader of a stream or a consumer. */
+    Connection atLeader(ClusterInfo replicas) throws IOException, InterruptedException {
+        String leader = replicas.getLeader();
+        if (leader == null) {
+            throw new IOException("NATS has not elected a leader yet");
+        }
+        int port = ports[Integer.parseInt(leader.substring(1))];
+        return connect("nats://127.0.0.1:" + hosts.advertised(port));
+    }
+
+    /** Connects to the leader of a new stream with three replicas. Closing deletes the stream. */
+    Peers.Publisher client(int thread) throws Exception {
+        String subject = "t" + thread + "-" + System.nanoTime();
+        Connection connection = atLeaderOf(subject);
         JetStream jetStream = connection.jetStream();
         return new Peers.Publisher() {
             @Override

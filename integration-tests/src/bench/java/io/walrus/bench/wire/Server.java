@@ -81,6 +81,15 @@ public final class Server implements AutoCloseable {
     public static Server node(
             Build build, Path dir, Map<String, String> environment, String... more)
             throws IOException {
+        List<String> flags = new ArrayList<>(List.of("--client-port", "0", "--raft-port", "0"));
+        flags.addAll(List.of(more));
+        return node(build, dir, environment, Hosts.LOCAL, flags);
+    }
+
+    /** Starts a node on one of the hosts. The flags must include its ports. */
+    static Server node(
+            Build build, Path dir, Map<String, String> environment, Hosts hosts, List<String> flags)
+            throws IOException {
         Map<String, String> all = new HashMap<>(environment);
         // Rows warm their nodes up with their own work, and an idle node must not disturb the run
         // of a peer.
@@ -90,9 +99,8 @@ public final class Server implements AutoCloseable {
         List<String> command =
                 new ArrayList<>(
                         List.of(build.launcher().toString(), "node", "--data-dir", own.toString()));
-        command.addAll(List.of("--client-port", "0", "--raft-port", "0"));
-        command.addAll(List.of(more));
-        return new Server(command, all, own).awaitReady("stop it with");
+        command.addAll(flags);
+        return new Server(hosts.command(command), all, own).awaitReady("stop it with");
     }
 
     /**

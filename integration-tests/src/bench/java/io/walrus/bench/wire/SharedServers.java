@@ -21,6 +21,12 @@ final class SharedServers implements WireRow.Stage {
     private final Map<String, WireRow.Script> participants = new LinkedHashMap<>();
     private final List<Closeable> started = new ArrayList<>();
 
+    /** Adds something that the servers use, and that is closed after them. */
+    SharedServers closing(Closeable shared) {
+        started.add(shared);
+        return this;
+    }
+
     <T extends Closeable> SharedServers with(String label, Callable<T> start, Run<T> run) {
         List<T> own = new ArrayList<>(1);
         participants.put(
@@ -28,7 +34,7 @@ final class SharedServers implements WireRow.Stage {
                 setting -> {
                     if (own.isEmpty()) {
                         own.add(start.call());
-                        started.addAll(own);
+                        started.addAll(0, own);
                     }
                     return run.score(own.get(0), setting);
                 });

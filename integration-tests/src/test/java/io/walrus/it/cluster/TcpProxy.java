@@ -10,13 +10,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntUnaryOperator;
+import java.util.function.UnaryOperator;
 
 /**
  * Stands in front of one port of one node and passes bytes on, unless told otherwise: swallow them
  * by direction and caller, delay them, or break all connections off. What is swallowed closes
  * nothing, as on a real network; healing resets the connections that lost bytes.
  */
-final class TcpProxy implements AutoCloseable {
+public final class TcpProxy implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 64 << 10;
 
@@ -24,6 +25,7 @@ final class TcpProxy implements AutoCloseable {
     private final int target;
     private final Faults faults;
     private final IntUnaryOperator nodeOfPort;
+    private final UnaryOperator<OutputStream> output;
     private final ServerSocket server;
     private final Set<Link> links = ConcurrentHashMap.newKeySet();
 
@@ -51,7 +53,7 @@ final class TcpProxy implements AutoCloseable {
             var bytes = new byte[BUFFER_BYTES];
             try {
                 InputStream in = from.getInputStream();
-                OutputStream out = to.getOutputStream();
+                OutputStream out = output.apply(to.getOutputStream());
                 int read;
                 while ((read = in.read(bytes)) > 0) {
                     long delay = faults.delayMillis();
@@ -103,15 +105,44 @@ final class TcpProxy implements AutoCloseable {
      * @param nodeOfPort which node a local port belongs to; 0 if none
      */
     TcpProxy(int node, int target, Faults faults, IntUnaryOperator nodeOfPort) throws IOException {
+        this(node, target, faults, nodeOfPort, UnaryOperator.identity());
+    }
+
+    private TcpProxy(
+            int node,
+            int target,
+            Faults faults,
+            IntUnaryOperator nodeOfPort,
+            UnaryOperator<OutputStream> output)
+            throws IOException {
         this.node = node;
         this.target = target;
         this.faults = faults;
         this.nodeOfPort = nodeOfPort;
+        this.output = output;
         this.server = new ServerSocket(0, 256, InetAddress.getLoopbackAddress());
         daemon(this::listen, "proxy-" + node);
     }
 
-    int port() {
+    /** Returns a proxy without faults that wraps the output stream of each of its sockets. */
+    public static TcpProxy through(int target, UnaryOperator<OutputStream> output)
+            throws IOException {
+        var none =
+                new Faults() {
+                    @Override
+                    public boolean swallows(int from, int to) {
+                        return false;
+                    }
+
+                    @Override
+                    public long delayMillis() {
+                        return 0;
+                    }
+                };
+        return new TcpProxy(0, target, none, port -> 0, output);
+    }
+
+    public int port() {
         return server.getLocalPort();
     }
 
