@@ -193,7 +193,7 @@ final class EngineRows {
                 "artemis-aio",
                 TIMES,
                 new Target.RatioAtLeast(1),
-                engines(loop, "artemis-aio", "walrus"));
+                engines(loop, "artemis-aio", "walrus", "walrus-direct"));
     }
 
     private Row readBack() {

@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Walrus through its public API, with its defaults apart from the fsync policy, the backend and shared files. */
+/**
+ * Walrus through its public API, with its defaults apart from the fsync policy, the backend and
+ * shared files.
+ */
 final class WalrusKind implements EngineKind {
     /** How entries are consumed. */
     enum Reads {
@@ -25,10 +28,16 @@ final class WalrusKind implements EngineKind {
 
     private final Backend backend;
     private final Reads reads;
+    private final boolean usesDirectIo;
 
     WalrusKind(Backend backend, Reads reads) {
+        this(backend, reads, false);
+    }
+
+    WalrusKind(Backend backend, Reads reads, boolean usesDirectIo) {
         this.backend = backend;
         this.reads = reads;
+        this.usesDirectIo = usesDirectIo;
     }
 
     @Override
@@ -46,6 +55,9 @@ final class WalrusKind implements EngineKind {
                         .backend(backend);
         Wal wal = Wal.open(options);
         wal.shareFilesAbove(256);
+        if (usesDirectIo) {
+            wal.useDirectIo();
+        }
         return new Walrus(setup, wal);
     }
 
@@ -79,10 +91,14 @@ final class WalrusKind implements EngineKind {
         public long scan(int topic, EntryVisitor visitor) {
             String name = setup.topicName(topic);
             long start = wal.startOffset(name);
-            long end = wal.visit(name, start, (offset, timestamp, payload) -> {
-                visitor.see(payload);
-                return true;
-            });
+            long end =
+                    wal.visit(
+                            name,
+                            start,
+                            (offset, timestamp, payload) -> {
+                                visitor.see(payload);
+                                return true;
+                            });
             return end - start;
         }
 
@@ -92,10 +108,15 @@ final class WalrusKind implements EngineKind {
             return switch (reads) {
                 case ONE_BY_ONE -> visitor -> takeOne(name, visitor);
                 case BATCHES -> visitor -> takeBatch(name, visitor);
-                case IN_PLACE -> visitor -> wal.visitNext(name, VISITED_ENTRIES, (offset, timestamp, payload) -> {
-                    visitor.see(payload);
-                    return true;
-                });
+                case IN_PLACE ->
+                        visitor ->
+                                wal.visitNext(
+                                        name,
+                                        VISITED_ENTRIES,
+                                        (offset, timestamp, payload) -> {
+                                            visitor.see(payload);
+                                            return true;
+                                        });
             };
         }
 
