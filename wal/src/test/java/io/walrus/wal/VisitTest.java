@@ -44,6 +44,34 @@ final class VisitTest {
 
     @ParameterizedTest
     @EachBackend
+    void largeEntryStaysIntactWhileItsVisitorReadsOthers(Backend backend) {
+        var log = new LogOnDisk(FsyncPolicy.none(), backend);
+        List<ByteBuffer> large =
+                List.of(
+                        StandardCharsets.UTF_8.encode("a".repeat(400_000)),
+                        StandardCharsets.UTF_8.encode("b".repeat(300_000)));
+        large.forEach(entry -> log.wal.append(TOPIC, entry.duplicate()));
+        EntryVisitor compare =
+                (offset, time, payload) -> {
+                    assertThat(payload.equals(large.get((int) offset))).isTrue();
+                    return true;
+                };
+        log.wal.visit(TOPIC, 0, compare);
+
+        long end =
+                log.wal.visit(
+                        TOPIC,
+                        0,
+                        (offset, time, payload) ->
+                                log.wal.visit(TOPIC, 0, compare) == 2
+                                        && compare.visit(offset, time, payload));
+
+        assertThat(end).isEqualTo(2);
+        log.wal.close();
+    }
+
+    @ParameterizedTest
+    @EachBackend
     void theVisitorEndsItWithinABatch(Backend backend) {
         var log = new LogOnDisk(FsyncPolicy.none(), backend);
         log.wal.appendBatch(TOPIC, List.of(payload(0), payload(1), payload(2)));

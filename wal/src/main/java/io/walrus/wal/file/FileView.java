@@ -93,13 +93,17 @@ public abstract class FileView {
 
     /** Returns a read-only copy of a range, which stays valid whatever happens to the file. */
     final ByteBuffer keep(int position, int length) throws IOException {
-        var copy = new byte[length];
+        return copyTo(new byte[length], position, length);
+    }
+
+    /** Copies a range to the start of an array, and returns a read-only view of the copy. */
+    final ByteBuffer copyTo(byte[] copy, int position, int length) throws IOException {
         if (isLoaded(position, length)) {
-            bytes.get(position - base, copy);
+            bytes.get(position - base, copy, 0, length);
         } else if (!forEachPiece(position, length, ByteBuffer.wrap(copy)::put)) {
             throw endsBefore(position + length);
         }
-        return ByteBuffer.wrap(copy).asReadOnlyBuffer();
+        return ByteBuffer.wrap(copy, 0, length).asReadOnlyBuffer();
     }
 
     /** Loads bytes that are known to be in the file. */

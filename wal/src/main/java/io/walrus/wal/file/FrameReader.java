@@ -5,9 +5,11 @@ import io.walrus.wal.WalException;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds frames in one file by offset. Starts at the nearest position in the index and goes from
@@ -21,6 +23,11 @@ public final class FrameReader {
      * briefly. It is never trusted for long: the bytes may be damaged later.
      */
     private static final int ALWAYS_VERIFIED_BYTES = 16 << 10;
+
+    /**
+     * The array for large entries that the thread's last read has left, until the next collection.
+     */
+    private static final ThreadLocal<WeakReference<byte[]>> SPARE = new ThreadLocal<>();
 
     private final StreamFile file;
     private final FileView window;
@@ -50,6 +57,9 @@ public final class FrameReader {
     private ByteBuffer looking;
 
     private ByteBuffer lookedAt;
+
+    /** Holds an entry that is too large for the window. */
+    private byte @Nullable [] large;
 
     public FrameReader(StreamFile file) throws IOException {
         this(file, file.bytes().window(file::usedBytes));
@@ -104,6 +114,10 @@ public final class FrameReader {
     /** Lets the next read of the file start at this frame, which must be verified. */
     public void remember() {
         file.lastRead(new StreamFile.FrameStart(firstOffset, endOffset(), position));
+        if (large != null) {
+            SPARE.set(new WeakReference<>(large));
+            large = null;
+        }
     }
 
     /**
@@ -344,7 +358,7 @@ public final class FrameReader {
     /** Bytes of the frame from an index on, read-only, in a buffer that the next call reuses. */
     public ByteBuffer look(int fromFrameStart, int length) throws IOException {
         if (length > FileView.LOADED_BYTES_MAX) {
-            return keep(fromFrameStart, length);
+            return window.copyTo(largeFor(length), position + fromFrameStart, length);
         }
         if (length == 0) {
             return readOnlyWindow().limit(0);
@@ -352,6 +366,19 @@ public final class FrameReader {
         window.require(position + fromFrameStart, length);
         int from = position - window.base + fromFrameStart;
         return readOnlyWindow().limit(from + length).position(from);
+    }
+
+    /** Takes the spare array away, since a visitor may start another read on this thread. */
+    private byte[] largeFor(int length) {
+        WeakReference<byte[]> spare = SPARE.get();
+        if (large == null && spare != null) {
+            large = spare.get();
+            spare.clear();
+        }
+        if (large == null || large.length < length) {
+            large = new byte[length];
+        }
+        return large;
     }
 
     private ByteBuffer readOnlyWindow() {
