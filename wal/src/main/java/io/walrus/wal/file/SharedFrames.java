@@ -74,11 +74,8 @@ public final class SharedFrames implements FileIo {
     /** Adds the next frame, and returns the position after it. */
     public synchronized int add(
             int count, int bodyBytes, SharedFiles.@Nullable Usage file, int filePosition) {
-        if (rows * COLUMNS == table.length) {
-            replaceTable(Arrays.copyOf(table, (rows + rows / 2 + 2) * COLUMNS));
-        }
+        makeRoom();
         int at = rows++ * COLUMNS;
-        table[at + OFFSET] = endOffset;
         table[at + POSITION] = endPosition;
         table[at + FILE] = file == null ? NO_FILE : file.id();
         table[at + FILE_POSITION] = filePosition;
@@ -88,6 +85,14 @@ public final class SharedFrames implements FileIo {
             file.liveBytes().addAndGet(SharedRecord.storedBytes(bodyBytes));
         }
         return endPosition;
+    }
+
+    /** Begins the next row. An early call keeps its cache misses out of the shared log's lock. */
+    public synchronized void makeRoom() {
+        if (rows * COLUMNS == table.length) {
+            replaceTable(Arrays.copyOf(table, (rows + rows / 2 + 2) * COLUMNS));
+        }
+        table[rows * COLUMNS + OFFSET] = endOffset;
     }
 
     private void replaceTable(int[] next) {

@@ -36,6 +36,9 @@ public final class SharedLog {
      */
     private static final int ITEMS_LAG = 64;
 
+    /** A few microseconds. An append holds the lock for less time than a thread switch takes. */
+    private static final int SPINS_MAX = 100;
+
     private final Stream stream;
     private final SharedFiles files;
     private final Runnable onNewFile;
@@ -96,7 +99,8 @@ public final class SharedLog {
 
     /** Appends a topic's next frame, and returns the position after it in the topic's frames. */
     int append(SharedFrames frames, SharedRecord record, FrameBody body) {
-        stream.lock.lock();
+        frames.makeRoom();
+        lockForAppend();
         try {
             StreamFile file = stream.appendUnawaited(new FrameBody.Shared(record, body));
             int position = file.usedBytes() - SharedRecord.storedBytes(body.bytes());
@@ -106,6 +110,15 @@ public final class SharedLog {
         } finally {
             stream.lock.unlock();
         }
+    }
+
+    private void lockForAppend() {
+        for (int n = 0;
+                n < SPINS_MAX && stream.lock.isLocked() && !stream.lock.isHeldByCurrentThread();
+                n++) {
+            Thread.onSpinWait();
+        }
+        stream.lock.lock();
     }
 
     /** Runs an append only if it will merely copy into memory, and otherwise returns null. */
