@@ -25,6 +25,12 @@ public final class SpinGate {
     /** Stalls are frequent if the time between them is less than this multiple of their length. */
     private static final int FREQUENT_RATIO = 8;
 
+    /**
+     * This many waiters cause stalls with their own background work, and gain more from yielding.
+     * They stop only if stalls take most of the time.
+     */
+    private static final int CROWD_MIN = 3;
+
     private static final int PAUSE_GROWTH = 4;
     private static final long PAUSE_NANOS_MAX = 2_000_000_000;
 
@@ -62,19 +68,19 @@ public final class SpinGate {
         giveWay.run();
         long now = clockNanos.getAsLong();
         if (now - beganNanos > STALL_NANOS + others * TURN_NANOS) {
-            stalled(beganNanos, now);
+            stalled(beganNanos, now, others < CROWD_MIN ? FREQUENT_RATIO : 1);
         }
         return now;
     }
 
-    private synchronized void stalled(long beganNanos, long endedNanos) {
+    private synchronized void stalled(long beganNanos, long endedNanos, int frequentRatio) {
         long openNanos = beganNanos - opensAtNanos;
         if (openNanos < 0) {
             // Another thread has reported the same stall.
             return;
         }
         long stallNanos = endedNanos - beganNanos;
-        if (openNanos < FREQUENT_RATIO * stallNanos) {
+        if (openNanos < frequentRatio * stallNanos) {
             pauseNanos = Math.min(PAUSE_NANOS_MAX, PAUSE_GROWTH * pauseNanos + stallNanos);
         } else {
             pauseNanos = openNanos < pauseNanos ? pauseNanos / PAUSE_GROWTH : 0;

@@ -48,6 +48,15 @@ class SpinGateTest {
     }
 
     @Test
+    void crowdStopsOnlyIfStallsTakeMostOfTheTime() {
+        others = 10;
+        yieldNanos = () -> stallAfter(10 * MILLI, 4 * MILLI);
+        assertThat(openShareOf(SECOND)).isOne();
+        yieldNanos = () -> stallAfter(MILLI, 4 * MILLI);
+        assertThat(openShareOf(SECOND)).isLessThan(0.03);
+    }
+
+    @Test
     void stallThatManyThreadsSeeCountsOnce() {
         now = 3 * MILLI;
         for (int thread = 0; thread < 10; thread++) {
