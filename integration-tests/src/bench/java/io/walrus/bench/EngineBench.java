@@ -34,6 +34,13 @@ public final class EngineBench {
 
     public static void main(String[] args) throws Exception {
         writeArgumentFile();
+        // A client's threads would otherwise keep the JVM and its servers alive after a failure.
+        Thread.currentThread()
+                .setUncaughtExceptionHandler(
+                        (thread, failure) -> {
+                            failure.printStackTrace();
+                            System.exit(1);
+                        });
         // An interrupted run leaves no server behind.
         Runtime.getRuntime()
                 .addShutdownHook(

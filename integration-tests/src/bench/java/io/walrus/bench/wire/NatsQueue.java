@@ -33,6 +33,7 @@ final class NatsQueue implements CloudRows.WorkQueue {
         var group =
                 ConsumerConfiguration.builder()
                         .durable(GROUP)
+                        .filterSubject(TOPIC)
                         .ackPolicy(AckPolicy.Explicit)
                         .build();
         var created = producer.jetStreamManagement().addOrUpdateConsumer(TOPIC, group);
