@@ -62,6 +62,9 @@ public final class GroupWorker {
     /** How long handlers that finish in quick succession may delay their acknowledgement. */
     private static final long GATHER_NANOS_MAX = 20_000_000;
 
+    /** How long an unanswered request may delay others, whose partitions may be on other nodes. */
+    private static final int REPLY_WAIT_MILLIS_MAX = 100;
+
     private final Context context;
     private final Context eventLoop;
     private final TopicGroup group;
@@ -270,13 +273,27 @@ public final class GroupWorker {
     private void gather() {
         if (!isGathering) {
             isGathering = true;
-            Future<?> earlier = hasBacklog ? lastReply : Future.succeededFuture();
+            Future<?> earlier = hasBacklog ? lastReplyOrTimeout() : Future.succeededFuture();
             earlier.onComplete(
                     answered ->
                             gatherUntil(
                                     System.nanoTime()
                                             + Math.min(roundTripNanos, GATHER_NANOS_MAX)));
         }
+    }
+
+    private Future<?> lastReplyOrTimeout() {
+        if (!lastReply.isComplete()) {
+            Promise<Void> ended = Promise.promise();
+            long timer = Contexts.after(eventLoop, REPLY_WAIT_MILLIS_MAX, ended::tryComplete);
+            lastReply.onComplete(
+                    answered -> {
+                        eventLoop.owner().cancelTimer(timer);
+                        ended.tryComplete();
+                    });
+            lastReply = ended.future();
+        }
+        return lastReply;
     }
 
     private void gatherUntil(long deadlineNanos) {

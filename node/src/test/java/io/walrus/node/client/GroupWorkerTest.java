@@ -169,6 +169,34 @@ class GroupWorkerTest {
     }
 
     @Test
+    void unansweredTakeDoesNotHoldBackAnAcknowledgement() {
+        put("a", "b");
+        Promise<Void> tookAhead = Promise.promise();
+        var isFrozen = new AtomicBoolean();
+        TopicGroup frozen =
+                through(
+                        command -> {
+                            if (!isFrozen.get() || command.verb() == Verb.ACK) {
+                                return client.send(command);
+                            }
+                            tookAhead.tryComplete();
+                            return arrival.future().compose(now -> client.send(command));
+                        });
+        GroupWorker worker =
+                frozen.work(
+                        new GroupWorkerOptions().setConcurrency(2),
+                        entry ->
+                                isFrozen.getAndSet(true)
+                                        ? tookAhead.future()
+                                        : Future.succeededFuture());
+
+        NodeFixture.await(tookAhead.future());
+        await().until(() -> state("offset") == 2);
+        arrival.complete();
+        NodeFixture.await(worker.close());
+    }
+
+    @Test
     void streamTakesNoMoreThanIsDemanded() {
         put("a", "b", "c");
         Collection<String> seen = new ConcurrentLinkedQueue<>();
