@@ -15,6 +15,8 @@ import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand.RemoveSegments;
+import io.walrus.metadata.MetadataCommand.RemoveWithHoles;
 import io.walrus.metadata.SegmentId;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
@@ -269,6 +271,33 @@ final class ScriptedHolesTest {
                     assertThat(batch.isControlBatch()).isEqualTo(markers > 0);
                     assertThat(batch.countOrNull()).isEqualTo(markers);
                     assertThat(batch.nextOffset()).isEqualTo(END);
+                });
+    }
+
+    @Test
+    void kafkaFetchAmongRemovedHolesGetsTheReplyForItsLibrary() {
+        run(
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    append(script, END, true);
+                    time.runFor(500);
+                    var removal =
+                            new RemoveSegments(
+                                    TOPIC,
+                                    script.clients.idOf(TOPIC).orElseThrow(),
+                                    SEGMENTS + 1,
+                                    script.cluster.consensus.state().retention());
+                    script.cluster
+                            .consensus
+                            .leader()
+                            .orElseThrow()
+                            .propose(new RemoveWithHoles(removal, END - 2));
+                    KafkaLink kafka = connectKafka(script).as("librdkafka");
+
+                    assertThat(fetch(script, kafka, END - 2, 1 << 20))
+                            .map(RecordBatch::isControlBatch)
+                            .containsExactly(true);
                 });
     }
 

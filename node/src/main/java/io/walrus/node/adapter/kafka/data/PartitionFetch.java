@@ -42,6 +42,7 @@ final class PartitionFetch {
     private final long dueNanos;
     private final @Nullable String topic;
     private final FetchPartition wanted;
+    private final HolesReply holesReply;
 
     private final PartitionData result = new PartitionData();
 
@@ -67,6 +68,7 @@ final class PartitionFetch {
         this.reads = reads;
         this.topic = topic;
         this.wanted = wanted;
+        this.holesReply = holesReply;
         this.records = reads.emptyAt(wanted.fetchOffset(), isolation);
         records.answerHolesWith(holesReply);
         result.setPartitionIndex(wanted.partition()).setHighWatermark(-1);
@@ -212,6 +214,7 @@ final class PartitionFetch {
         if (partition.afterRemovedHoles(records.nextOffset()) == extent.start()) {
             records.release();
             records = reads.emptyAt(extent.start(), records.isolation());
+            records.answerHolesWith(holesReply);
         }
     }
 
