@@ -362,20 +362,11 @@ public final class SegmentStore {
                                     .map(size -> size.bytes() - packed().storedBytes(segment))
                                     .orElse(0L);
                 } else if (replicas.isHeld(segment)) {
-                    saved += savedByBatches(segment, known);
+                    saved += Math.max(0, replicas.savings().known(segment).orElse(0));
                 }
             }
         }
         return saved;
-    }
-
-    private long savedByBatches(StoredSegment segment, SegmentMetadata known) {
-        long byRecordedSize =
-                known.size()
-                        .filter(size -> replicas.isSealed(segment))
-                        .map(size -> size.bytes() - packed.storedBytes(segment))
-                        .orElse(0L);
-        return Math.max(0, replicas.savings().known(segment).orElse(byRecordedSize));
     }
 
     /**
