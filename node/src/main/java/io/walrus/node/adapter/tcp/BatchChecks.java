@@ -6,6 +6,7 @@ import io.walrus.internal.WholeBatch;
 import io.walrus.internal.WholeBatch.Form;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.verb.ClientRequests;
 import io.walrus.node.segment.RefusedException;
@@ -19,6 +20,7 @@ import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -82,14 +84,24 @@ public final class BatchChecks {
                 lacksKey |= RecordFormat.decode(record, RecordFormat.HEADERS_MAX).key() == null;
             }
         }
+        return portable.isPresent() && staysWhole(topic, batch, lacksKey)
+                ? BatchPayloads.of(batch)
+                : payloads;
+    }
+
+    private boolean staysWhole(String topic, WholeBatch batch, boolean lacksKey) {
         ClusterMetadata view = views.get();
-        // The warning about records without a key does not look into batches.
-        boolean staysWhole =
-                view.featureLevel() >= FeatureLevel.SAFEGUARDS
-                        && portable.isPresent()
-                        && batch.encodedBytes() < batch.plainBytes()
-                        && !(lacksKey && isCompacted(view, topic));
-        return staysWhole ? BatchPayloads.of(batch) : payloads;
+        Map<String, String> settings =
+                view.topic(ClientRequests.storedName(topic))
+                        .<Map<String, String>>map(TopicMetadata::settings)
+                        .orElse(Map.of());
+        long expandedBytes = batch.plainBytes() + (long) RequestBatch.OBJECT_BYTES * batch.count();
+        return view.featureLevel() >= FeatureLevel.SAFEGUARDS
+                && batch.encodedBytes() < batch.plainBytes()
+                && expandedBytes <= BatchPayloads.EXPANDED_BYTES_MAX
+                && TopicSettings.isCompressionEnabled(settings)
+                // The warning about records without a key does not look into batches.
+                && !(lacksKey && TopicSettings.isCompactionEnabled(settings));
     }
 
     private static WholeBatch uncompressed(WholeBatch batch, ByteBuffer plain) {
@@ -100,11 +112,5 @@ public final class BatchChecks {
                 batch.plainBytes(),
                 batch.payloadBytes(),
                 plain);
-    }
-
-    private static boolean isCompacted(ClusterMetadata view, String topic) {
-        return view.topic(ClientRequests.storedName(topic))
-                .filter(known -> TopicSettings.isCompactionEnabled(known.settings()))
-                .isPresent();
     }
 }

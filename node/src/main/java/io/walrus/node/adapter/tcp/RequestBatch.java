@@ -33,7 +33,7 @@ final class RequestBatch {
     private static final int APPENDS_MAX = 4_096;
 
     /** The objects that represent a request, or an entry in it. */
-    private static final int OBJECT_BYTES = 128;
+    static final int OBJECT_BYTES = 128;
 
     final Verb.Group group;
     final List<Request> requests;

@@ -12,6 +12,11 @@ import org.jspecify.annotations.Nullable;
  * them takes the {@link #batch}. Any other use expands it, once. Thread-safe.
  */
 public final class BatchPayloads extends AbstractList<ByteBuffer> implements RandomAccess {
+    /**
+     * A batch that needs more memory is stored as entries, since a read of one expands them all.
+     */
+    public static final int EXPANDED_BYTES_MAX = 8 << 20;
+
     private final ByteBuffer encoded;
     private final WholeBatch batch;
     private volatile @Nullable List<ByteBuffer> expanded;

@@ -3,6 +3,7 @@ package io.walrus.node.adapter.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.TopicOptions;
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.WholeBatch;
 import io.walrus.node.NodeFixture;
@@ -16,6 +17,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** APPENDZ and READZ over the wire. */
@@ -48,6 +50,25 @@ final class BatchAppendWireTest {
                     .startsWith("OK 1 7 7 ");
             assertThat(client.ask("READZ t 1 1 1000000 2 3 0 0 0")).startsWith("OK 1 3 3 ");
             assertThat(node.node().view().featureLevel()).isEqualTo(level);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 100, true", "false, 100, false", "true, 70000, false"})
+    void batchStaysWholeUnlessTheTopicIsUncompressedOrItIsCostlyToExpand(
+            boolean isCompressed, int count, boolean staysWhole, @TempDir Path dir) {
+        try (NodeFixture node = NodeFixture.start(dir, draft -> draft.initialFeatureLevel = 10);
+                RawClient client = node.connect()) {
+            client.ask("REGISTER t");
+            var options = new TopicOptions().setCompressed(isCompressed);
+            NodeFixture.await(node.node().client().configure("t", options));
+
+            assertThat(ask(client, "0 0 0 -", batchOf("\0x", count, true))).isEqualTo("OK 1 0");
+
+            String replyWithOneBatch = "OK 1 " + count + " 2 ";
+            assertThat(client.ask("READZ t 1 0 1000000 100000 3 0 0 0"))
+                    .startsWith("OK 1 ")
+                    .matches(reply -> reply.startsWith(replyWithOneBatch) == staysWhole);
         }
     }
 

@@ -44,9 +44,6 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, Sender se
     /** With fewer records, the header of a batch costs more than converting them. */
     private static final int WHOLE_RECORDS_MIN = 8;
 
-    /** Limits what a reader has to expand for the sake of one record. */
-    private static final int WHOLE_BYTES_MAX = 8 << 20;
-
     /** What the batch's header said about its producer. */
     record Sender(long producerId, short epoch, boolean isTransactional) {}
 
@@ -106,7 +103,9 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, Sender se
             boolean shrinks = WholeBatch.HEAD_BYTES + batch.sizeInBytes() < size.bytes;
             boolean isPadded = stored.remaining() > size.bytes + size.bytes / 8;
             return (shrinks || (count >= WHOLE_RECORDS_MIN && !isPadded))
-                    && convertedBytes() <= Math.min(WHOLE_BYTES_MAX, rules.memoryBytesMax() / 4);
+                    && convertedBytes()
+                            <= Math.min(
+                                    BatchPayloads.EXPANDED_BYTES_MAX, rules.memoryBytesMax() / 4);
         }
 
         private Optional<KafkaBatch> inspect(ByteBuffer records) {
