@@ -18,6 +18,8 @@ import picocli.CommandLine.Model.CommandSpec;
 public record CliResult(int exitCode, String out, String err, boolean tookFastPath) {
 
     /**
+     * Runs one command.
+     *
      * @param line the arguments, separated by single spaces; empty for the prompt
      */
     public static CliResult of(String address, String line, String input) {
