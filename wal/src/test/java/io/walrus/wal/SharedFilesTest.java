@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Small topics that share files. The log has no threads, so each test runs its background work. */
@@ -83,6 +84,32 @@ final class SharedFilesTest {
         requireWhole(0, 20);
         restartOn(disk.crash(1));
         requireWhole(0, 20);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aFileThatWasEmptyAtARestartKeepsItsLaterEntries(boolean isJournaled, boolean isClosed) {
+        options = options.fsync(isJournaled ? FsyncPolicy.each() : FsyncPolicy.none());
+        for (int seed = 0; seed < 12; seed++) {
+            restartOn(new SimulatedDisk(seed));
+            append(0, 200, 0);
+            wal.deleteAll(wal.topics());
+            runTasks();
+            assertThat(streamFiles()).as("the empty file that the cleaner began").hasSize(1);
+            if (isClosed) {
+                wal.close();
+            }
+            restartOn(disk.processCrash());
+
+            append(0, 1, 0);
+            append(0, 1, 1);
+            if (!isJournaled || seed % 2 == 0) {
+                wal.close();
+            }
+            restartOn(disk.crash(seed));
+
+            requireWhole(0, 1);
+        }
     }
 
     @Test

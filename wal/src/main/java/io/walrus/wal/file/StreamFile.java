@@ -221,7 +221,8 @@ public final class StreamFile {
         filledBytes = usedUpTo;
         markedBytes = mark;
         durableBytes = Math.min(mark, usedUpTo);
-        nameDirty = durableBytes < usedUpTo;
+        // A file without frames is marked as durable although it may never have been synced.
+        nameDirty = durableBytes < usedUpTo || mark <= FileHeader.BYTES;
     }
 
     /** A file found at opening, all frames of which were read. */
