@@ -68,8 +68,19 @@ class ClientDependencyRulesTest {
                             "org.jline..",
                             "me.tongfei..",
                             "com.github.freva..",
-                            "org.HdrHistogram..",
-                            "org.apache.commons..");
+                            "org.HdrHistogram..");
+
+    /** A codec loads its fallback only after it has found the library on the class path. */
+    @ArchTest
+    static final ArchRule onlyTheCommandLineAndCodecFallbacksUseCommons =
+            noClasses()
+                    .that()
+                    .resideOutsideOfPackage("io.walrus.cli..")
+                    .and()
+                    .haveNameNotMatching("io\\.walrus\\.internal\\.\\w+Framing\\$Fallback")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAPackage("org.apache.commons..");
 
     @ArchTest
     static final ArchRule onlyOnePackageUsesMicrometer =

@@ -511,7 +511,7 @@ public final class NodeWiring {
                         security::rules,
                         peerToken()::equals,
                         memory,
-                        new BatchChecks(metadata::view, options.frameBytesMax()),
+                        new BatchChecks(metadata::view, options.frameBytesMax(), memory),
                         store::offload);
         return services.tryComplete(open)
                 ? listenForClients(open)

@@ -22,6 +22,9 @@ public final class NodeMemory {
     /** An entry is in memory as it was received, as it is stored, and as it is sent on. */
     public static final int COPIES = 3;
 
+    /** The approximate size of the objects that represent one request or entry. */
+    public static final int OBJECT_BYTES = 128;
+
     /** The memory up to which the unanswered requests of a connection count as small. */
     public static final int SMALL_BYTES_MAX = 64 << 10;
 

@@ -12,6 +12,7 @@ import io.walrus.node.adapter.verb.ClientRequests;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.Payloads;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -31,10 +32,13 @@ import java.util.function.Supplier;
 public final class BatchChecks {
     private final Supplier<ClusterMetadata> views;
     private final int frameBytesMax;
+    private final long expandedBytesMax;
 
-    public BatchChecks(Supplier<ClusterMetadata> views, int frameBytesMax) {
+    public BatchChecks(Supplier<ClusterMetadata> views, int frameBytesMax, NodeMemory memory) {
         this.views = views;
         this.frameBytesMax = frameBytesMax;
+        this.expandedBytesMax =
+                BatchPayloads.expandedBytesMax(memory.budget(NodeMemory.Use.REQUESTS).limitBytes());
     }
 
     /** Checks what the batch declares, before any memory is spent on it. */
@@ -95,10 +99,10 @@ public final class BatchChecks {
                 view.topic(ClientRequests.storedName(topic))
                         .<Map<String, String>>map(TopicMetadata::settings)
                         .orElse(Map.of());
-        long expandedBytes = batch.plainBytes() + (long) RequestBatch.OBJECT_BYTES * batch.count();
+        long expandedBytes = batch.plainBytes() + (long) NodeMemory.OBJECT_BYTES * batch.count();
         return view.featureLevel() >= FeatureLevel.SAFEGUARDS
                 && batch.encodedBytes() < batch.plainBytes()
-                && expandedBytes <= BatchPayloads.EXPANDED_BYTES_MAX
+                && expandedBytes <= expandedBytesMax
                 && TopicSettings.isCompressionEnabled(settings)
                 // The warning about records without a key does not look into batches.
                 && !(lacksKey && TopicSettings.isCompactionEnabled(settings));

@@ -32,9 +32,6 @@ final class RequestBatch {
 
     private static final int APPENDS_MAX = 4_096;
 
-    /** The objects that represent a request, or an entry in it. */
-    static final int OBJECT_BYTES = 128;
-
     final Verb.Group group;
     final List<Request> requests;
     final long bytes;
@@ -127,7 +124,7 @@ final class RequestBatch {
     }
 
     static long memoryFor(long wireBytes, int objects) {
-        return NodeMemory.COPIES * wireBytes + (long) OBJECT_BYTES * objects;
+        return NodeMemory.COPIES * wireBytes + (long) NodeMemory.OBJECT_BYTES * objects;
     }
 
     /** Takes over a reservation, until {@link #release}. */

@@ -5,6 +5,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.storage.read.ReadResult.Stop;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
@@ -21,11 +22,8 @@ import java.util.concurrent.CompletionStage;
  */
 final class ReadAhead {
 
-    /** The approximate size of the objects that hold one entry. */
-    private static final int ENTRY_OVERHEAD_BYTES = 128;
-
     private static final long RESERVED_BYTES =
-            EntrySource.BYTES_MAX + (long) EntrySource.ENTRIES_MAX * ENTRY_OVERHEAD_BYTES;
+            EntrySource.BYTES_MAX + (long) EntrySource.ENTRIES_MAX * NodeMemory.OBJECT_BYTES;
 
     /**
      * A search for a deliverable entry reads at least this much, however little the worker asks
@@ -164,7 +162,7 @@ final class ReadAhead {
         if (entries.size() > 1) {
             long bytes = 0;
             for (PlacedEntry entry : entries) {
-                bytes += ENTRY_OVERHEAD_BYTES + entry.stored().length();
+                bytes += NodeMemory.OBJECT_BYTES + entry.stored().length();
             }
             memory.keep(this, entries, bytes);
         }

@@ -12,10 +12,7 @@ import org.jspecify.annotations.Nullable;
  * them takes the {@link #batch}. Any other use expands it, once. Thread-safe.
  */
 public final class BatchPayloads extends AbstractList<ByteBuffer> implements RandomAccess {
-    /**
-     * A batch that needs more memory is stored as entries, since a read of one expands them all.
-     */
-    public static final int EXPANDED_BYTES_MAX = 8 << 20;
+    private static final int EXPANDED_BYTES_MAX = 8 << 20;
 
     private final ByteBuffer encoded;
     private final WholeBatch batch;
@@ -25,6 +22,16 @@ public final class BatchPayloads extends AbstractList<ByteBuffer> implements Ran
     public BatchPayloads(ByteBuffer encoded) {
         this.encoded = encoded;
         this.batch = WholeBatch.read(encoded, encoded.position());
+    }
+
+    /**
+     * The most memory that the entries of a whole batch may take, since a read of one expands them
+     * all.
+     *
+     * @param requestBytesMax the node's budget for requests
+     */
+    public static long expandedBytesMax(long requestBytesMax) {
+        return Math.min(EXPANDED_BYTES_MAX, requestBytesMax / 4);
     }
 
     /** Copies a batch. */

@@ -8,6 +8,7 @@ import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
@@ -24,9 +25,6 @@ import java.util.function.Supplier;
 final class ExpandingVisit implements EntryVisitor {
 
     private static final long[] NO_TRANSACTIONS = {};
-
-    /** The buffer objects of an expanded entry. */
-    private static final long ENTRY_OVERHEAD_BYTES = 128;
 
     private final BlockCache cache;
     private final StoredSegment segment;
@@ -149,7 +147,7 @@ final class ExpandingVisit implements EntryVisitor {
                 cache.charge(
                         batch.plainBytes()
                                 + stored.expandedBytes()
-                                + ENTRY_OVERHEAD_BYTES * batch.count());
+                                + (long) NodeMemory.OBJECT_BYTES * batch.count());
         try {
             List<ByteBuffer> entries = decoded(stored::entries);
             if (visitEach(

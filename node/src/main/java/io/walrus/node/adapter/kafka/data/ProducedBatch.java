@@ -38,9 +38,6 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, Sender se
     /** A record has at least a length, attributes, two deltas, two lengths and a header count. */
     private static final int RECORD_BYTES_MIN = 7;
 
-    /** The buffer objects that refer to one record on its way to the log. */
-    private static final int OBJECT_BYTES = 128;
-
     /** With fewer records, the header of a batch costs more than converting them. */
     private static final int WHOLE_RECORDS_MIN = 8;
 
@@ -63,7 +60,7 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, Sender se
 
         /** An estimate of the heap that the converted records occupy. */
         long convertedBytes() {
-            return size.bytes + (long) count * (growthBytes(batch) + OBJECT_BYTES);
+            return size.bytes + (long) count * (growthBytes(batch) + NodeMemory.OBJECT_BYTES);
         }
 
         /**
@@ -103,9 +100,7 @@ record ProducedBatch(List<ByteBuffer> records, ProducerSequence first, Sender se
             boolean shrinks = WholeBatch.HEAD_BYTES + batch.sizeInBytes() < size.bytes;
             boolean isPadded = stored.remaining() > size.bytes + size.bytes / 8;
             return (shrinks || (count >= WHOLE_RECORDS_MIN && !isPadded))
-                    && convertedBytes()
-                            <= Math.min(
-                                    BatchPayloads.EXPANDED_BYTES_MAX, rules.memoryBytesMax() / 4);
+                    && convertedBytes() <= BatchPayloads.expandedBytesMax(rules.memoryBytesMax());
         }
 
         private Optional<KafkaBatch> inspect(ByteBuffer records) {
