@@ -548,6 +548,7 @@ public final class Engine {
     }
 
     public void useDirectIo() {
+        health.requireOpen();
         directFiles.enable();
     }
 
