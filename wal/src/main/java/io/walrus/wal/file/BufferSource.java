@@ -18,6 +18,12 @@ interface BufferSource {
 
     int ENLARGED_FROM_FILE_BYTES = 1 << 20;
 
+    /** A buffer up to this size stays in the processor's cache. */
+    int CACHED_BYTES = 64 << 10;
+
+    /** The writers of such frames, which are usually batches, need throughput more than latency. */
+    int BULK_FRAME_BYTES_MIN = 4 << 10;
+
     /** Returns a power of two, so that other files can reuse the buffers. */
     static int usualBytesFor(int fileBytes) {
         return Integer.highestOneBit(Math.min(USUAL_BYTES_MAX, Math.max(4 << 10, fileBytes / 16)));

@@ -18,13 +18,16 @@ public final class StreamFile {
      * What a file system keeps as one piece of its cache came with one write: the bigger, the
      * cheaper is each later write into it. Small enough that no append waits for it.
      */
-    private static final int LARGE_FILL_BYTES = 128 << 10;
+    private static final int LARGE_FILL_BYTES = 256 << 10;
 
     /** A sync writes such a piece whole, however little of it has changed. */
     static final int SMALL_FILL_BYTES = 16 << 10;
 
     /** A stream is slow if its last fill has lasted so long. */
     private static final long SLOW_MILLIS = 4;
+
+    /** A producer takes turns between many partitions, so each of them is written less often. */
+    private static final long SLOW_BULK_MILLIS = 200;
 
     /** The minimum that a file with a large write buffer is filled ahead of its frames. */
     private static final int AHEAD_BYTES = 256 << 10;
@@ -126,7 +129,7 @@ public final class StreamFile {
      */
     public ByteBuffer reserve(int position, int length, Clock clock) throws IOException {
         if (!isFilledTo(position + length)) {
-            fill(position + length, clock.millis());
+            fill(position + length, length, clock.millis());
         }
         return bytes.reserve(position, length);
     }
@@ -139,10 +142,10 @@ public final class StreamFile {
         }
     }
 
-    private void fill(int neededBytes, long nowMillis) throws IOException {
+    private void fill(int neededBytes, int frameBytes, long nowMillis) throws IOException {
         synchronized (filling) {
             if (!isFilledTo(neededBytes)) {
-                fillTo(Math.max(neededBytes, fillGoal(nowMillis)));
+                fillTo(Math.max(neededBytes, fillGoal(frameBytes, nowMillis)));
                 filledAtMillis = nowMillis;
             }
         }
@@ -155,9 +158,12 @@ public final class StreamFile {
     }
 
     /** Returns true if the writer must have another thread call {@link #fillAhead}. */
-    public boolean startsFillingAhead() {
+    public boolean startsFillingAhead(int frameBytes) {
         boolean starts =
-                aheadBytes - usedBytes < AHEAD_BYTES && aheadBytes < sizeBytes && hasLargeBuffer();
+                frameBytes < BufferSource.BULK_FRAME_BYTES_MIN
+                        && aheadBytes - usedBytes < AHEAD_BYTES
+                        && aheadBytes < sizeBytes
+                        && hasLargeBuffer();
         if (starts) {
             aheadBytes = (int) Math.min(sizeBytes, usedBytes + 2L * AHEAD_BYTES);
         }
@@ -165,7 +171,7 @@ public final class StreamFile {
     }
 
     private boolean hasLargeBuffer() {
-        return bytes.bufferEnd() - usedBytes > BufferSource.USUAL_BYTES_MAX;
+        return bytes.bufferEnd() - usedBytes > BufferSource.CACHED_BYTES;
     }
 
     /**
@@ -195,8 +201,10 @@ public final class StreamFile {
      * A slow stream fills only what a small write buffer covers, so that its appends wait once, and
      * briefly.
      */
-    private long fillGoal(long nowMillis) {
-        if (nowMillis - filledAtMillis < SLOW_MILLIS) {
+    private long fillGoal(int frameBytes, long nowMillis) {
+        long slowMillis =
+                frameBytes < BufferSource.BULK_FRAME_BYTES_MIN ? SLOW_MILLIS : SLOW_BULK_MILLIS;
+        if (nowMillis - filledAtMillis < slowMillis) {
             return nextMultipleOf(LARGE_FILL_BYTES);
         }
         return bytes.hasBuffer() && !hasLargeBuffer()

@@ -35,18 +35,25 @@ final class TailBuffers implements BufferSource {
             return null;
         }
         if (tail == null) {
-            tail =
-                    acquire(
-                            fileBytes >= ENLARGED_FROM_FILE_BYTES
-                                    && frameBytes <= SHORT_FRAME_BYTES_MAX);
+            tail = acquire(fileBytes >= ENLARGED_FROM_FILE_BYTES);
         }
         if (tail == null) {
             wasRefused = true;
             return null;
         }
         beganNanos = System.nanoTime();
+
         return tail.begin(
-                position, ends.nextOffset(), tail.isEnlarged() ? ENLARGED_BYTES : usualBytes);
+                position,
+                ends.nextOffset(),
+                tail.isEnlarged() ? enlargedBytesFor(frameBytes) : usualBytes);
+    }
+
+    /** With bulk frames, a smaller buffer would make too many appends wait for a write. */
+    private static int enlargedBytesFor(int frameBytes) {
+        return frameBytes <= SHORT_FRAME_BYTES_MAX || frameBytes >= BULK_FRAME_BYTES_MIN
+                ? ENLARGED_BYTES
+                : CACHED_BYTES;
     }
 
     /** Without a tail file, frames go through the file's mapping, which reports errors itself. */

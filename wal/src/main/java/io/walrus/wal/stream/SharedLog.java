@@ -113,9 +113,7 @@ public final class SharedLog {
     }
 
     private void lockForAppend() {
-        for (int n = 0;
-                n < SPINS_MAX && stream.lock.isLocked() && !stream.lock.isHeldByCurrentThread();
-                n++) {
+        for (int n = 0; n < SPINS_MAX && stream.lock.isHeldByAnotherThread(); n++) {
             Thread.onSpinWait();
         }
         stream.lock.lock();

@@ -16,7 +16,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.zip.CRC32C;
 
 /**
@@ -35,7 +34,7 @@ public final class Stream implements FileIo.Ends {
     /** It may use the reserve of a full disk. */
     private final boolean isReserved;
 
-    final ReentrantLock lock = new ReentrantLock();
+    final StreamLock lock = new StreamLock();
     private final CRC32C crc = new CRC32C();
 
     /** Futures that are not completed; incremented under the lock only. */
@@ -335,7 +334,7 @@ public final class Stream implements FileIo.Ends {
         date(body, millis);
         file.appended(nextOffset, body.count(), position + FrameFormat.padded(frameBytes));
         nextOffset += body.count();
-        if (file.startsFillingAhead()) {
+        if (file.startsFillingAhead(frameBytes)) {
             chain.fillAhead(file);
         }
         if (file.usedBytes() > file.sizeBytes() / 2) {
