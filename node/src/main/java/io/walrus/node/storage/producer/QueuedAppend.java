@@ -13,8 +13,11 @@ import java.util.function.Consumer;
 /** An append in the queue of a segment's writer, with the time at which it came. */
 public final class QueuedAppend {
 
-    /** Copying more would keep an event loop from its other connections. */
-    public static final int AT_ONCE_BYTES_MAX = 16 << 10;
+    /**
+     * Copying more would keep an event loop from its other connections. A Kafka batch of the
+     * default size fits, with its headers and placeholders.
+     */
+    public static final int AT_ONCE_BYTES_MAX = 20 << 10;
 
     public final AppendRequest request;
     public final AppendPipeline pipeline;
