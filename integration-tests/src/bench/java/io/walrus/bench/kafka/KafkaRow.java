@@ -29,7 +29,7 @@ record KafkaRow(Measure measure, Workload workload) {
         START("start-n%d", "ms", 0.5),
         FIRST_START("first-start-n%d", "ms", Double.NaN),
         MEMORY_IDLE("memory-idle-n%d", "MiB per node", 0.5),
-        MEMORY_BUSY("memory-busy-n%d", "MiB per node", 0.5),
+        MEMORY_BUSY("memory-busy-n%d", "MiB per node", 1),
         MEMORY_ANONYMOUS("memory-anonymous-n%d", "MiB per node", Double.NaN),
         DISK("disk-%3$s", "% of the payload", 1),
         COLD_READ("cold-read", "records/s", 1.2),

@@ -72,7 +72,8 @@ final class AppendRuns {
             throws IOException {
         List<Process> spinners = new ArrayList<>();
         try {
-            while (spinners.size() < processes) {
+            // A busy warm-up would have too few requests for the JVM to compile their code.
+            while (!span.isWarmUp() && spinners.size() < processes) {
                 // The loop also ends if the harness is killed.
                 spinners.add(
                         new ProcessBuilder("sh", "-c", "while kill -0 $PPID; do :; done").start());

@@ -12,6 +12,10 @@ record Span(double leadSeconds, double seconds) {
         }
     }
 
+    boolean isWarmUp() {
+        return leadSeconds == 0;
+    }
+
     Clock start() {
         long begin = System.nanoTime() + (long) (leadSeconds * NANOS);
         return new Clock(begin, begin + (long) (seconds * NANOS));
