@@ -12,8 +12,8 @@ import java.util.List;
  * | u8 form | u8 codec | i32 count | i32 plain bytes | i32 payload bytes | data |
  * </pre>
  *
- * A batch is a view of its buffers, which nobody may change or move. Malformed bytes cause an
- * {@link IllegalArgumentException}.
+ * A batch is a view of its buffers, which must not change or move. Malformed bytes cause an {@link
+ * IllegalArgumentException}.
  *
  * @param count the number of entries
  * @param plainBytes the length of the compressed part of the data, once it is decompressed

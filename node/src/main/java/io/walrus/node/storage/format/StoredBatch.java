@@ -57,7 +57,7 @@ public record StoredBatch(long base, ProducerSequence first, long transaction, W
         entries.add(stored.put(kindAt, (byte) (stored.get(kindAt) | EntryHeader.BATCH)));
     }
 
-    /** The placeholders share one buffer, which nobody may change or move. */
+    /** The placeholders share one buffer, which must not change or move. */
     public static void addPlaceholders(List<ByteBuffer> entries, int count) {
         ByteBuffer placeholder = ByteBuffer.wrap(new byte[] {EntryHeader.PLACEHOLDER});
         for (int i = 0; i < count; i++) {
