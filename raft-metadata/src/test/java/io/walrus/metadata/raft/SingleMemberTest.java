@@ -1,5 +1,7 @@
 package io.walrus.metadata.raft;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Lock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.NodeManager;
@@ -105,7 +107,25 @@ final class SingleMemberTest {
         await(member.close());
     }
 
-    /** JRaft would take the signal that the JVM needs for it. */
+    /** JRaft keeps its lock for as long as a disk hangs, and takes it before it writes a vote. */
+@Test
+void reportsItsStatusWhileJRaftHoldsItsLock() throws ReflectiveOperationException {
+RaftMetadata member = start();
+long lastIndex = member.status().lastLogIndex();
+Field field = NodeImpl.class.getDeclaredField("writeLock");
+field.setAccessible(true);
+var lock = (Lock) field.get(NodeManager.getInstance().getAllNodes().get(0));
+lock.lock();
+try {
+var status = await(CompletableFuture.supplyAsync(member::status));
+assertThat(status.lastLogIndex()).isGreaterThanOrEqualTo(lastIndex);
+assertThat(status.voters()).containsExactly(1);
+} finally { lock.unlock(); }
+Members.eventually(() -> member.status().leader() == 1);
+await(member.close());
+}
+
+/** JRaft would take the signal that the JVM needs for it. */
     @Test
     void aFlightRecordingSamplesTheThreadsBesideAMember() {
         RaftMetadata node = start();

@@ -60,8 +60,7 @@ final class ElectionTimer {
     }
 
     /** Makes up for what the library left out. Call it once a heartbeat period. */
-    void keepRunning() {
-        Configuration members = node.getCurrentConf();
+    void keepRunning(Configuration members) {
         boolean isMember =
                 members.contains(node.getServerId())
                         || members.getLearners().contains(node.getServerId());

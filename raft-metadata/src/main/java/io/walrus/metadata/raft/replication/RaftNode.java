@@ -51,8 +51,8 @@ import java.util.function.Consumer;
  * library is started, asked and stopped.
  *
  * <p>{@link #start} and {@link #stop} block; everything else does not, beyond the library's own
- * locks. Any thread. The library holds its lock while it writes a vote, which never ends on a disk
- * that hangs, so questions are answered without the library during that time.
+ * locks. Any thread. While a hanging disk makes the library keep its lock, questions are answered
+ * without it; see {@link ResponsiveNode}.
  */
 public final class RaftNode {
     private static final System.Logger LOG = System.getLogger(RaftNode.class.getName());
@@ -82,7 +82,7 @@ public final class RaftNode {
     private volatile long lastLogIndex;
     private volatile Configuration newestMembers = new Configuration();
     private volatile long begunTerm = NONE_BEGUN;
-    private Node node;
+    private ResponsiveNode node;
     private ElectionTimer electionTimer;
 
     public RaftNode(
@@ -117,7 +117,7 @@ public final class RaftNode {
         NodeManager.getInstance().addAddress(self.getEndpoint());
         String group = GROUP_PREFIX + identity.clusterId();
         SuspendSignal.loadJRaftWithoutHandler();
-        node = RaftServiceFactory.createRaftNode(group, self);
+        node = new ResponsiveNode(group, self, votes);
         if (!node.init(options)) {
             throw new MetadataStartException(
                     "the replicated log of " + identity.raftAddress() + " could not be started");
@@ -177,14 +177,11 @@ public final class RaftNode {
 
     /** Once a heartbeat period, after the start. */
     public void keepElectionTimer() {
-        if (!votes.isWriting()) {
-            newestMembers();
-            electionTimer.keepRunning();
-        }
+        readMembers().ifPresent(electionTimer::keepRunning);
     }
 
     public boolean isLeader() {
-        return node.getNodeState() == State.STATE_LEADER && !votes.isWriting() && node.isLeader();
+        return node.getNodeState() == State.STATE_LEADER && node.query(node::isLeader).orElse(false);
     }
 
     /** Whether this member's disk is full, so that it cannot go on with the log. */
@@ -213,9 +210,7 @@ public final class RaftNode {
     /** Newest entry of this member's log; the last one known, once the library is stopping. */
     public long lastLogIndex() {
         try {
-            if (!votes.isWriting()) {
-                lastLogIndex = node.getLastLogIndex();
-            }
+            node.query(node::getLastLogIndex).ifPresent(index -> lastLogIndex = index);
         } catch (IllegalStateException e) {
             LOG.log(
                     System.Logger.Level.DEBUG,
@@ -227,7 +222,7 @@ public final class RaftNode {
 
     /** Name of the leader this node follows or is, if it knows one. */
     public Optional<String> leaderName() {
-        return Optional.ofNullable(votes.isWriting() ? null : node.getLeaderId())
+        return node.query(node::getLeaderId)
                 .map(leader -> leader.getEndpoint().toString());
     }
 
@@ -246,7 +241,7 @@ public final class RaftNode {
      * after this call. The answer comes on a thread of the library.
      */
     public void confirmLeadership(Consumer<Boolean> answer) {
-        awaitNewest(isNewest -> answer.accept(isNewest && node.isLeader()));
+        awaitNewest(isNewest -> answer.accept(isNewest && isLeader()));
     }
 
     /** A member that is about to stop takes no more questions, and throws. */
@@ -275,11 +270,8 @@ public final class RaftNode {
 
     /** Voters' names: as the leader has them, else as they were committed last. */
     public List<String> voters() {
-        try {
-            return addresses(isLeader() ? node.listPeers() : stateMachine.members().listPeers());
-        } catch (IllegalStateException e) {
-            return addresses(stateMachine.members().listPeers());
-        }
+        boolean leads = node.getNodeState() == State.STATE_LEADER;
+return addresses((leads ? newestMembers() : stateMachine.members()).listPeers());
     }
 
     /**
@@ -307,14 +299,13 @@ public final class RaftNode {
     }
 
     private Configuration newestMembers() {
-        if (!votes.isWriting()) {
-            Configuration newest =
-                    node instanceof NodeImpl library
-                            ? library.getCurrentConf()
-                            : stateMachine.members();
-            newestMembers = newest == null ? new Configuration() : newest;
-        }
-        return newestMembers;
+        return readMembers().orElse(newestMembers);
+}
+
+private Optional<Configuration> readMembers() {
+Optional<Configuration> newest = node.query(node::getCurrentConf);
+newest.ifPresent(members -> newestMembers = members);
+return newest;
     }
 
     public CompletableFuture<Status> addLearner(String address) {
@@ -335,7 +326,8 @@ public final class RaftNode {
 
     /** The voters as this leader has found them; from now on it may change them. */
     public List<String> beginTerm(long term) {
-        List<String> found = voters();
+        // Leases depend on this list, so it waits for the library instead of using an earlier one.
+List<String> found = addresses(node.getCurrentConf().listPeers());
         begunTerm = term;
         return found;
     }
