@@ -77,6 +77,23 @@ final class ScriptedFetchSessionsTest {
     }
 
     @Test
+    void nearlyFullReplyLeavesTheOtherPartitionsForTheNextOne() {
+        run(
+                1,
+                (script, session) -> {
+                    script.clients.insist(new Command.Put(A, Buffer.buffer(new byte[68_000])));
+                    append(script, B);
+                    FetchRequestData request = at(0, A, B).setMaxBytes(70_000);
+                    request.topics().get(0).partitions().get(0).setPartitionMaxBytes(70_000);
+
+                    assertThat(session.fetch(request))
+                            .containsExactly("orders 0..1 records", "payments 0..1");
+                    assertThat(session.fetch(at(1, A).setMaxBytes(70_000)))
+                            .containsExactly("payments 0..1 records");
+                });
+    }
+
+    @Test
     void otherConnectionCanNeitherUseNorCloseASession() {
         run(
                 1,

@@ -74,6 +74,9 @@ final class Fetch {
     private boolean isRegistered;
     private int replyBytes;
 
+    /** Whether the partitions' limits add up to more than the current round may read. */
+    private boolean isCrowded;
+
     /** What the current round has reserved. */
     private long roundBytes;
 
@@ -172,15 +175,14 @@ final class Fetch {
         if (session != null) {
             add(session.takeDue(topic -> nameOf(services.metadata().view(), topic), this::wake));
         }
-        long wanted =
-                Math.min(
-                        data.maxBytes(),
-                        fetches.stream().mapToLong(PartitionFetch::bytesMax).sum());
+        long partitionBytes = fetches.stream().mapToLong(PartitionFetch::bytesMax).sum();
+        long wanted = Math.min(data.maxBytes(), partitionBytes);
         long available = Math.max(SHORT_REPLY_BYTES, Math.min(REPLY_BYTES_MAX, spareBytes() / 2));
         int bytesMax = (int) Math.max(0, Math.min(wanted, available));
         long needed =
                 Math.max(Math.max(bytesMax, oversizedBytes), services.memory().entryBytesMax());
         roundBytes = needed;
+        isCrowded = partitionBytes > bytesMax;
         if (reserved.tryAdd(needed)) {
             read(bytesMax);
         } else if (replyBytes > 0) {
@@ -221,13 +223,22 @@ final class Fetch {
             return CompletableFuture.completedStage(null);
         }
         int bytesBefore = fetch.bytes();
-        return fetch.read(
-                        round, Math.max(0, bytesMax - replyBytes), replyBytes == 0 ? roundBytes : 0)
+        return fetch.read(round, roomWithin(bytesMax), replyBytes == 0 ? roundBytes : 0)
                 .thenRun(
                         () -> {
                             replyBytes += fetch.bytes() - bytesBefore;
                             oversizedBytes = Math.max(oversizedBytes, fetch.oversizedBytes());
                         });
+    }
+
+    /**
+     * The last sixteenth of a long reply stays empty if the partitions ask for more than fits.
+     * Filling it would take a read of every remaining partition, and discard what was read ahead
+     * for them.
+     */
+    private int roomWithin(int bytesMax) {
+        int room = Math.max(0, bytesMax - replyBytes);
+        return isCrowded && bytesMax > SHORT_REPLY_BYTES && room < bytesMax / 16 ? 0 : room;
     }
 
     /** Other clients log an error or pause for seconds, so this node reads for them instead. */

@@ -110,6 +110,11 @@ final class FetchedRecords implements RecordSink {
         this.firstBytesMax = firstBytesMax;
     }
 
+    /** Takes the place of a read for which the reply has no room. */
+    void refuseUpTo(long endOffset) {
+        isFull = nextOffset < endOffset;
+    }
+
     /**
      * Sets which stored batches are copied.
      *

@@ -229,6 +229,10 @@ final class PartitionFetch {
 
     private CompletionStage<Void> read(FetchReads.Range available, long firstBytesMax) {
         range = available;
+        if (available.bytesMax() == 0 && firstBytesMax == 0) {
+            records.refuseUpTo(available.end());
+            return CompletableFuture.completedStage(null);
+        }
         return reads.orPrepared(available, records)
                 .thenCompose(
                         start -> {
