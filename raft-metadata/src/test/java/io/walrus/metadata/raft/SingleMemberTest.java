@@ -1,7 +1,5 @@
 package io.walrus.metadata.raft;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.Lock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.NodeManager;
@@ -22,9 +20,11 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import jdk.jfr.consumer.RecordingStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -108,24 +108,26 @@ final class SingleMemberTest {
     }
 
     /** JRaft keeps its lock for as long as a disk hangs, and takes it before it writes a vote. */
-@Test
-void reportsItsStatusWhileJRaftHoldsItsLock() throws ReflectiveOperationException {
-RaftMetadata member = start();
-long lastIndex = member.status().lastLogIndex();
-Field field = NodeImpl.class.getDeclaredField("writeLock");
-field.setAccessible(true);
-var lock = (Lock) field.get(NodeManager.getInstance().getAllNodes().get(0));
-lock.lock();
-try {
-var status = await(CompletableFuture.supplyAsync(member::status));
-assertThat(status.lastLogIndex()).isGreaterThanOrEqualTo(lastIndex);
-assertThat(status.voters()).containsExactly(1);
-} finally { lock.unlock(); }
-Members.eventually(() -> member.status().leader() == 1);
-await(member.close());
-}
+    @Test
+    void reportsItsStatusWhileJRaftHoldsItsLock() throws ReflectiveOperationException {
+        RaftMetadata member = start();
+        long lastIndex = member.status().lastLogIndex();
+        Field field = NodeImpl.class.getDeclaredField("writeLock");
+        field.setAccessible(true);
+        var lock = (Lock) field.get(NodeManager.getInstance().getAllNodes().get(0));
+        lock.lock();
+        try {
+            var status = await(CompletableFuture.supplyAsync(member::status));
+            assertThat(status.lastLogIndex()).isGreaterThanOrEqualTo(lastIndex);
+            assertThat(status.voters()).containsExactly(1);
+        } finally {
+            lock.unlock();
+        }
+        Members.eventually(() -> member.status().leader() == 1);
+        await(member.close());
+    }
 
-/** JRaft would take the signal that the JVM needs for it. */
+    /** JRaft would take the signal that the JVM needs for it. */
     @Test
     void aFlightRecordingSamplesTheThreadsBesideAMember() {
         RaftMetadata node = start();

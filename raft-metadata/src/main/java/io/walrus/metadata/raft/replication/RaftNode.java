@@ -2,14 +2,11 @@ package io.walrus.metadata.raft.replication;
 
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.JRaftServiceFactory;
-import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
-import com.alipay.sofa.jraft.RaftServiceFactory;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.DefaultJRaftServiceFactory;
-import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.LogEntry;
@@ -181,7 +178,8 @@ public final class RaftNode {
     }
 
     public boolean isLeader() {
-        return node.getNodeState() == State.STATE_LEADER && node.query(node::isLeader).orElse(false);
+        return node.getNodeState() == State.STATE_LEADER
+                && node.query(node::isLeader).orElse(false);
     }
 
     /** Whether this member's disk is full, so that it cannot go on with the log. */
@@ -222,8 +220,7 @@ public final class RaftNode {
 
     /** Name of the leader this node follows or is, if it knows one. */
     public Optional<String> leaderName() {
-        return node.query(node::getLeaderId)
-                .map(leader -> leader.getEndpoint().toString());
+        return node.query(node::getLeaderId).map(leader -> leader.getEndpoint().toString());
     }
 
     /**
@@ -271,7 +268,7 @@ public final class RaftNode {
     /** Voters' names: as the leader has them, else as they were committed last. */
     public List<String> voters() {
         boolean leads = node.getNodeState() == State.STATE_LEADER;
-return addresses((leads ? newestMembers() : stateMachine.members()).listPeers());
+        return addresses((leads ? newestMembers() : stateMachine.members()).listPeers());
     }
 
     /**
@@ -300,12 +297,12 @@ return addresses((leads ? newestMembers() : stateMachine.members()).listPeers())
 
     private Configuration newestMembers() {
         return readMembers().orElse(newestMembers);
-}
+    }
 
-private Optional<Configuration> readMembers() {
-Optional<Configuration> newest = node.query(node::getCurrentConf);
-newest.ifPresent(members -> newestMembers = members);
-return newest;
+    private Optional<Configuration> readMembers() {
+        Optional<Configuration> newest = node.query(node::getCurrentConf);
+        newest.ifPresent(members -> newestMembers = members);
+        return newest;
     }
 
     public CompletableFuture<Status> addLearner(String address) {
@@ -327,7 +324,7 @@ return newest;
     /** The voters as this leader has found them; from now on it may change them. */
     public List<String> beginTerm(long term) {
         // Leases depend on this list, so it waits for the library instead of using an earlier one.
-List<String> found = addresses(node.getCurrentConf().listPeers());
+        List<String> found = addresses(node.getCurrentConf().listPeers());
         begunTerm = term;
         return found;
     }
