@@ -105,7 +105,8 @@ final class StatsVerb {
                 all.fileBytes(),
                 journal.count(),
                 journal.bytes());
-        if (all.payloadBytes() > 0) {
+        // Compressed entries take less space than their payloads.
+        if (all.payloadBytes() > 0 && all.fileBytes() >= all.payloadBytes()) {
             out.printf(
                     Locale.ROOT,
                     "; overhead %.1f %% without the journal",
