@@ -48,8 +48,13 @@ final class ApiTable {
     ApiVersionsResponseData answer(ApiVersionsRequest request) {
         var reply = new ApiVersionsResponseData();
         if (request.hasUnsupportedRequestVersion()) {
-            reply.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
-        } else if (!request.isValid()) {
+            // Given the whole list, franz-go would not retry, so the node would never learn its
+            // name.
+            ApiKeys key = ApiKeys.API_VERSIONS;
+            reply.apiKeys().add(range(key, key.oldestVersion(), key.latestVersion()));
+            return reply.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
+        }
+        if (!request.isValid()) {
             return reply.setErrorCode(Errors.INVALID_REQUEST.code());
         }
         for (ApiKeys key : ApiKeys.values()) {

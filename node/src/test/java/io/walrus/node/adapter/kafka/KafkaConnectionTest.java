@@ -431,6 +431,8 @@ class KafkaConnectionTest {
 
         assertThat(reply.getInt()).isEqualTo(7);
         assertThat(reply.getShort()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
+        assertThat(reply.getInt()).as("listed APIs").isOne();
+        assertThat(reply.getShort()).isEqualTo(ApiKeys.API_VERSIONS.id);
         assertThat(
                         client.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class)
                                 .apiKeys())
