@@ -31,6 +31,11 @@ final class ReleasedWriter implements AutoCloseable {
 
     private static final long PAUSE_NANOS = 40_000_000;
 
+    /**
+     * A busy machine may store less than the writer offers, and a growing backlog would time out.
+     */
+    private static final int IN_FLIGHT_MAX = 32;
+
     private final HistoryRecorder recorder;
     private final int client;
     private final String topic;
@@ -89,10 +94,12 @@ final class ReleasedWriter implements AutoCloseable {
     private void write() {
         try (Writer lines = process.outputWriter()) {
             while (!ended.get()) {
-                String value = values.get();
-                calls.put(value, recorder.put(client, 0, topic, value));
-                lines.write(value + "\n");
-                lines.flush();
+                if (calls.size() < IN_FLIGHT_MAX) {
+                    String value = values.get();
+                    calls.put(value, recorder.put(client, 0, topic, value));
+                    lines.write(value + "\n");
+                    lines.flush();
+                }
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
         } catch (IOException itEnded) {
