@@ -13,8 +13,10 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -43,6 +45,10 @@ final class KeyedReaders {
 
     private final Set<Long> worked = new HashSet<>();
     private final Set<Long> acknowledged = new HashSet<>();
+
+    /** How far the cursor's reader had come when it sent each commit. */
+    private final Map<CursorPosition, LongSupplier> passedAtCommit = new HashMap<>();
+
     private long highestOffset;
 
     KeyedReaders(RecordClients partition, KeyedLog log) {
@@ -171,13 +177,17 @@ final class KeyedReaders {
     }
 
     private Command commit() {
+        passedAtCommit.put(atCursor.next, atCursor.passed);
         return new Command.Commit(topic, NAME, atCursor.next.segment(), atCursor.next.offset());
     }
 
-    /** If the cursor has jumped ahead, the records in between count as skipped. */
+    /**
+     * If the cursor has jumped ahead, the records in between count as skipped, unless the reader
+     * had read them before: a commit that got no reply may take effect late.
+     */
     private void resume(Reply reply) {
         if (reply instanceof Reply.Place at) {
-            LongSupplier passed = atCursor.passed;
+            LongSupplier passed = passedAtCommit.getOrDefault(placeOf(at), atCursor.passed);
             atCursor.moveTo(
                     placeOf(at), () -> Math.min(passed.getAsLong(), log.offsetOf(placeOf(at))));
         }
