@@ -26,6 +26,9 @@ final class KeyMap {
     private static final double LOAD_MAX = 0.85;
     private static final long SLICES_END = 1L << 62;
 
+    /** Each step removes the last of this many parts from the slice. */
+    private static final int NARROWING_PARTS = 8;
+
     private final int[][] tables = new int[1 << TABLE_BITS][];
     private final int[] sizes = new int[1 << TABLE_BITS];
     private int keysMax;
@@ -77,9 +80,11 @@ final class KeyMap {
     boolean nextSlice(IntConsumer values) {
         Arrays.setAll(tables, this::valuesOf);
         Arrays.stream(tables).flatMapToInt(Arrays::stream).forEach(values);
-        long width = sliceEnd - sliceStart;
+        long left = SLICES_END - sliceEnd;
+        // Limited first, or doubling a wide slice would overflow.
+        long width = Math.min(left, sliceEnd - sliceStart);
         sliceStart = sliceEnd;
-        sliceEnd = Math.min(SLICES_END, sliceStart + (2L * size < keysMax ? 2 * width : width));
+        sliceEnd += Math.min(left, 2L * size < keysMax ? 2 * width : width);
         clear();
         return sliceStart < SLICES_END;
     }
@@ -112,9 +117,10 @@ final class KeyMap {
         narrow();
     }
 
+    /** Keys whose hashes are too close for any slice to separate them may exceed the limit. */
     private void narrow() {
-        while (size > keysMax) {
-            sliceEnd -= (sliceEnd - sliceStart) / 8;
+        while (size > keysMax && sliceEnd - sliceStart >= NARROWING_PARTS) {
+            sliceEnd -= (sliceEnd - sliceStart) / NARROWING_PARTS;
             for (int each = 0; each < tables.length; each++) {
                 rebuild(each, 1);
             }

@@ -7,7 +7,10 @@ import java.nio.ByteOrder;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -62,6 +65,36 @@ final class KeyMapTest {
         assertThat(latest.cardinality()).isEqualTo(keys);
         assertThat(absent.cardinality()).isEqualTo(keys);
         assertThat(absent.intersects(latest)).isFalse();
+    }
+
+    /** With few keys, one step of narrowing can leave a wide slice nearly empty. */
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void smallMapsReportEveryKeyOnceWhereverItsHashFalls() {
+        for (int seed = 0; seed < 500; seed++) {
+            long[] highs = new Random(seed).longs(4 + seed % 5).toArray();
+
+            assertThat(valuesOf(new KeyMap(3), highs))
+                    .as("seed %d", seed)
+                    .containsExactlyInAnyOrder(IntStream.range(0, highs.length).toArray());
+        }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void keysThatNoSliceCanSeparateExceedTheLimit() {
+        assertThat(valuesOf(new KeyMap(1), 0, 0, 0)).containsExactlyInAnyOrder(0, 1, 2);
+    }
+
+    /** Puts a key for each high half in every slice, with its index as the value. */
+    private static int[] valuesOf(KeyMap map, long... highs) {
+        IntStream.Builder values = IntStream.builder();
+        do {
+            for (int key = 0; key < highs.length; key++) {
+                map.put(highs[key], key, key);
+            }
+        } while (map.nextSlice(values));
+        return values.build().toArray();
     }
 
     @Test
