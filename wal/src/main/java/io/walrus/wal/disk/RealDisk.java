@@ -4,7 +4,6 @@ import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -184,8 +183,8 @@ public final class RealDisk implements Disk {
         if (!platform.syncsDirectories()) {
             return;
         }
-        try (FileChannel channel = FileChannel.open(dir, StandardOpenOption.READ)) {
-            channel.force(true);
+        try (var directory = RealDiskFile.open(platform, dir, Set.of(StandardOpenOption.READ))) {
+            directory.forceWithMetadata();
         }
     }
 

@@ -217,6 +217,11 @@ final class RealDiskFile implements DiskFile {
         file.force(false);
     }
 
+    /** Syncs a directory that was opened as a file. */
+    void forceWithMetadata() throws IOException {
+        file.force(true);
+    }
+
     /**
      * Through the mapping, because a channel knows no range: a file that was just filled would be
      * written as zeros now and with what is put into it once more.

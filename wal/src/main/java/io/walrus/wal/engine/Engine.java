@@ -173,15 +173,13 @@ public final class Engine {
                         name -> Retention.FOREVER,
                         WalObserver.NONE,
                         null);
-        // On another thread, because an interrupt of the appender would fail the sync of a
-        // directory.
         this.sharedLogs =
                 new SharedLogs(
                         forSharedLogs,
                         options,
                         left.sharedFiles(),
                         streams::size,
-                        name -> runtime.call("format", () -> createSharedLog(name)));
+                        this::createSharedLog);
         this.services =
                 forSharedLogs.forTopics(
                         files, options::retentionOf, options.observer(), sharedLogs);
