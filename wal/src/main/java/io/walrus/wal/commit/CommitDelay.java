@@ -16,8 +16,9 @@ import java.util.function.LongConsumer;
  * Otherwise, the first append would get a sync of its own, and the request would wait for two.
  *
  * <p>PostgreSQL ({@code commit_delay}) and MySQL ({@code binlog_group_commit_sync_delay}) have
- * settings for this; here it is derived from the last syncs and groups. Called by the committer
- * only, except for {@link #spinFor}.
+ * settings for this; here it is derived from the last syncs and groups. Called by the thread that
+ * commits, except for {@link #awaitFirst} and {@link #spinFor}, which share only volatile state
+ * with it.
  */
 final class CommitDelay {
 
@@ -133,6 +134,10 @@ final class CommitDelay {
         }
         queue.sleep(nanos);
         wasPauseShort = gate.nanoTime() - began < awakeNanos;
+    }
+
+    /** Waits for the rest of a burst, if one has ended {@link #awaitFirst}. */
+    void awaitBurst() {
         if (queue.depth() > 0) {
             awaitBurst(gapNanos -> queue.gather(Integer.MAX_VALUE, gapNanos));
         }

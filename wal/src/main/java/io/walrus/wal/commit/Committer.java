@@ -26,7 +26,8 @@ import java.util.zip.CRC32C;
 /**
  * The group commit thread of {@code each()}: takes everything that waits, writes it to the journal,
  * syncs once, and acknowledges it. The next group collects during the sync. A stream that has many
- * bytes in a group skips the journal and is synced in its own files.
+ * bytes in a group skips the journal and is synced in its own files. An appender that is alone does
+ * this on its own thread; see {@link LoneCommits}.
  *
  * <p>Frames of one stream become visible in the order of their submission, after the sync and
  * before the acknowledgement.
@@ -42,6 +43,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     private static final int IN_PLACE_BYTES_MIN = 512 << 10;
 
     private final CommitQueue queue = new CommitQueue();
+    private final LoneCommits lone = new LoneCommits(queue, this::commitOrFail);
     private final CommitDelay delay;
     private ByteBuffer buffer = LittleEndian.allocateDirect(FIRST_BUFFER_BYTES);
     private ByteBuffer view = buffer.duplicate();
@@ -93,12 +95,15 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
 
     @Override
     public void submit(PendingCommit pending) {
-        queue.put(pending);
-        loop.reschedule();
+        if (!lone.keep(pending)) {
+            queue.put(pending);
+            loop.reschedule();
+        }
     }
 
     @Override
     public void await(PendingCommit pending) {
+        lone.runIfKept(pending);
         loop.beforeWait();
         delay.spinFor(pending);
         pending.await();
@@ -112,7 +117,8 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
                 if (closing) {
                     return;
                 }
-                delay.awaitFirst(EngineLoop.NEVER);
+                lone.allowDuring(() -> delay.awaitFirst(EngineLoop.NEVER));
+                delay.awaitBurst();
             }
         }
     }
@@ -154,7 +160,9 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
         } catch (IOException | RuntimeException | Error cause) {
             failed = health.fail(cause);
         }
-        delay.synced(runtime.nanoTime() - started, waiters(oldest));
+        long nanos = runtime.nanoTime() - started;
+        delay.synced(nanos, waiters(oldest));
+        lone.committed(oldest, nanos);
         completion.settle(oldest, failed, Committer::show);
         maintenance.look();
     }

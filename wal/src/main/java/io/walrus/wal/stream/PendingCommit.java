@@ -82,6 +82,10 @@ public final class PendingCommit {
         return waiter != null;
     }
 
+    public boolean isQuick() {
+        return isQuick;
+    }
+
     public boolean isSettled() {
         return settled;
     }
