@@ -10,6 +10,7 @@ import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,6 +35,23 @@ public final class KafkaBench {
     private static final long LINK_RECORDS = 300_000;
 
     private record Run(Brokers.Kind system, Workload workload) {}
+
+    /** The CPU time of the servers, and of this thread, which sends or polls the records. */
+    private record CpuTime(long serverNanos, long clientNanos) {
+        static CpuTime of(Brokers brokers) {
+            return new CpuTime(
+                    brokers.cpuNanos(),
+                    ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime());
+        }
+
+        String noteSince(CpuTime before, long records) {
+            return String.format(
+                    Locale.ROOT,
+                    ", CPU per record: %.2f µs in the server, %.2f µs on the client's main thread",
+                    (serverNanos - before.serverNanos) / 1000.0 / records,
+                    (clientNanos - before.clientNanos) / 1000.0 / records);
+        }
+    }
 
     private final KafkaOptions options;
     private final List<KafkaRow> rows;
@@ -318,12 +336,12 @@ public final class KafkaBench {
                                 FIRST_RUN_RECORDS,
                                 lastRate == null ? 0 : (long) (lastRate * options.seconds)));
         String topic = brokers.createTopic(workload.partitions(), Map.of());
-        long cpuBefore = brokers.cpuNanos();
+        CpuTime cpuBefore = CpuTime.of(brokers);
         double rate = produce(brokers, topic, workload, records);
         lastRates.put(run, rate);
         if (isMeasured) {
             Measure measure = workload.isDurable() ? Measure.DURABLE : Measure.PRODUCE;
-            report(brokers, measure, workload, rate, cpuNote(brokers, cpuBefore, records));
+            report(brokers, measure, workload, rate, CpuTime.of(brokers).noteSince(cpuBefore, records));
         }
         if (isSelected(Measure.CONSUME, workload)
                 || isSelected(Measure.MEMORY_BUSY, workload)
@@ -389,7 +407,7 @@ public final class KafkaBench {
             Brokers brokers, String topic, Workload workload, long records, boolean isMeasured)
             throws Exception {
         long start = System.nanoTime();
-        long cpuBefore = brokers.cpuNanos();
+        CpuTime cpuBefore = CpuTime.of(brokers);
         long total = 0;
         long fetchMillis = 0;
         do {
@@ -403,7 +421,7 @@ public final class KafkaBench {
                     Measure.CONSUME,
                     workload,
                     total * 1000.0 / fetchMillis,
-                    cpuNote(brokers, cpuBefore, total));
+                    CpuTime.of(brokers).noteSince(cpuBefore, total));
         }
     }
 
@@ -472,13 +490,6 @@ public final class KafkaBench {
 
     private long recordsMax() {
         return (long) (((long) options.mibMax << 20) / tools.payloadBytes());
-    }
-
-    private static String cpuNote(Brokers brokers, long cpuBefore, long records) {
-        return String.format(
-                Locale.ROOT,
-                ", %.2f µs of server CPU per record",
-                (brokers.cpuNanos() - cpuBefore) / 1000.0 / records);
     }
 
     private static double secondsSince(long startNanos) {
