@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.thread.IdleThread;
+import io.walrus.wal.thread.ThreadedRuntime;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -19,6 +20,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,11 +38,16 @@ final class LoneAppenderTest {
     private final Queue<Runnable> deferred = new ArrayDeque<>();
     private Runnable duringOwnSync = () -> {};
     private boolean isIdle = true;
+    private final AtomicLong nowNanos = new AtomicLong();
+    private volatile long syncNanos;
 
     @BeforeEach
     void watchSyncs() {
+        log.wal.close();
+        log.wal = Wal.open(log.options, log.disk, new ThreadedRuntime(nowNanos::get));
         log.disk.onCall(
                 (call, path) -> {
+                    nowNanos.addAndGet(call == DiskCall.FORCE ? syncNanos : 0);
                     if (call == DiskCall.FORCE && isOwnJournalCall(path)) {
                         ownSyncs.incrementAndGet();
                         duringOwnSync.run();
@@ -153,6 +160,36 @@ final class LoneAppenderTest {
     }
 
     @Test
+    void idleThreadLeavesABatchToTheLog() {
+        CompletableFuture<Long> kept = appendUntilDeferred();
+        deferred.remove().run();
+        assertThat(kept).isCompleted();
+
+        CompletableFuture<Long> stored = appendFromEventLoop(List.of(next(), next()));
+
+        assertThat(deferred).isEmpty();
+        assertThat(stored.join()).isEqualTo(appended.size() - 2);
+    }
+
+    @Test
+    void idleThreadLeavesASlowDiskToTheLogUntilItIsFastAgain() {
+        appendUntilOwnSync();
+        syncNanos = 2_000_000;
+        for (int n = 0; n < 8; n++) {
+            log.append(next());
+        }
+
+        CompletableFuture<Long> slow = appendFromEventLoop();
+        assertThat(deferred).isEmpty();
+        slow.join();
+
+        syncNanos = 0;
+        CompletableFuture<Long> fast = appendUntilDeferred();
+        deferred.remove().run();
+        assertThat(fast).isCompleted();
+    }
+
+    @Test
     void closeWaitsForTheCommitOfAnIdleThread() throws InterruptedException {
         CompletableFuture<Long> stored = appendUntilDeferred();
         var closing = new Thread(log.wal::close);
@@ -226,7 +263,11 @@ final class LoneAppenderTest {
     }
 
     private CompletableFuture<Long> appendFromEventLoop() {
-        List<ByteBuffer> batch = List.of(ByteBuffer.wrap(bytes(next())));
+        return appendFromEventLoop(List.of(next()));
+    }
+
+    private CompletableFuture<Long> appendFromEventLoop(List<String> texts) {
+        List<ByteBuffer> batch = texts.stream().map(text -> ByteBuffer.wrap(bytes(text))).toList();
         CompletionStage<Long> stored =
                 log.wal
                         .tryAppendBatchAsync(TOPIC, batch, Instant.EPOCH)

@@ -77,7 +77,9 @@ final class LoneCommits {
         if (pending.hasWaiter()) {
             return takeBaton(pending);
         }
-        IdleThread thread = pending.isQuick() ? IdleThread.CURRENT.get() : null;
+        // A batch may be a pipeline of appends, whose next ones should be read during the sync.
+        boolean isOneEntry = pending.isQuick() && pending.count == 1;
+        IdleThread thread = isOneEntry ? IdleThread.CURRENT.get() : null;
         if (thread == null
                 || !thread.isIdle()
                 || slowSyncs == SLOW_SYNCS_MAX
