@@ -13,7 +13,8 @@
  *   <li>Event loops, one per two processors: client connections, routing, small reads and writes,
  *       and replication
  *   <li>{@code walrus-storage-…}: the reads and writes that might block
- *   <li>{@code walrus-wal-committer}: the group commit under {@code --fsync each}
+ *   <li>{@code walrus-wal-committer}: the group commit under {@code --fsync each}, unless appends
+ *       come one at a time
  *   <li>{@code walrus-wal-flusher} and other {@code walrus-wal-…} threads: all other syncs,
  *       checkpoints, the preparation of files and the completion of futures
  *   <li>{@code walrus-timer-N}: retries and the other timers of {@code Scheduler}
