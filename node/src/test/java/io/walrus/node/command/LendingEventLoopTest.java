@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class LendingEventLoopTest {
 
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final char APPEND = 'a';
     private static final char PING = 'p';
     private static final char SYNCED = 's';
@@ -43,7 +44,7 @@ final class LendingEventLoopTest {
                                 () ->
                                         vertx.createNetServer()
                                                 .connectHandler(this::serve)
-                                                .listen(0, "127.0.0.1"))
+                                                .listen(0, LOOPBACK.getHostAddress()))
                         .await()
                         .actualPort();
     }
@@ -176,7 +177,7 @@ final class LendingEventLoopTest {
     }
 
     private Socket connect() throws IOException {
-        var socket = new Socket(InetAddress.getByName("127.0.0.1"), port);
+        var socket = new Socket(LOOPBACK, port);
         socket.setSoTimeout(30_000);
         assertThat(ask(socket, PING)).isEqualTo(PING);
         return socket;

@@ -110,7 +110,9 @@ final class LoneCommits {
         if (pending.equals(kept)) {
             kept = null;
             try {
-                pending.next = pending.hasWaiter() ? null : queue.takeAll();
+                if (!pending.hasWaiter()) {
+                    pending.next = queue.takeAll();
+                }
                 commit.accept(pending);
             } finally {
                 baton.release();
