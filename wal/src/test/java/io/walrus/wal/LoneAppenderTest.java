@@ -76,32 +76,27 @@ final class LoneAppenderTest {
 
     @Test
     void appendsAreSyncedOnTheCallersThreadAndSurviveAPowerCut() {
-        appendUntilOwnSync();
-        int before = ownSyncs.get();
-
         for (int n = 0; n < 100; n++) {
-            log.append(next());
+            appendUntilOwnSync();
         }
 
-        assertThat(ownSyncs).hasValue(before + 100);
         log.cutPowerAndOpen(1);
+
         assertThat(log.read(TOPIC)).isEqualTo(appended);
     }
 
     @Test
     void failedSyncOnTheCallersThreadStopsTheLog() {
-        appendUntilOwnSync();
         log.disk.failOnce(DiskCall.FORCE, this::isOwnJournalCall, 0);
 
-        assertThat(log.refusalOf("unknown").kind()).isEqualTo(WalException.Kind.FAILED);
+        assertThat(refused(this::appendUntilOwnSync).kind()).isEqualTo(WalException.Kind.FAILED);
 
         assertThat(refused(() -> log.append("later")).kind()).isEqualTo(WalException.Kind.STOPPED);
-        assertThat(log.wal.endOffset(TOPIC)).isEqualTo(appended.size());
+        assertThat(log.wal.endOffset(TOPIC)).isEqualTo(appended.size() - 1);
     }
 
     @Test
     void appendDuringTheCallersSyncFollowsItAndCompletesOnAnotherThread() {
-        appendUntilOwnSync();
         var completedOn = new CompletableFuture<Thread>();
         duringOwnSync =
                 () -> {
@@ -111,7 +106,7 @@ final class LoneAppenderTest {
                                     .thenRun(() -> completedOn.complete(Thread.currentThread()));
                 };
 
-        log.append(next());
+        appendUntilOwnSync();
 
         assertThat(completedOn.join()).isNotSameAs(appender);
         assertThat(log.read(TOPIC)).isEqualTo(appended);
@@ -148,9 +143,7 @@ final class LoneAppenderTest {
 
     @Test
     void threadWithOtherWorkLeavesTheSyncToTheLog() {
-        CompletableFuture<Long> kept = appendUntilDeferred();
-        deferred.remove().run();
-        assertThat(kept).isCompleted();
+        commitOnIdleThread();
         isIdle = false;
 
         CompletableFuture<Long> stored = appendFromEventLoop();
@@ -161,9 +154,7 @@ final class LoneAppenderTest {
 
     @Test
     void idleThreadLeavesABatchToTheLog() {
-        CompletableFuture<Long> kept = appendUntilDeferred();
-        deferred.remove().run();
-        assertThat(kept).isCompleted();
+        commitOnIdleThread();
 
         CompletableFuture<Long> stored = appendFromEventLoop(List.of(next(), next()));
 
@@ -184,9 +175,7 @@ final class LoneAppenderTest {
         slow.join();
 
         syncNanos = 0;
-        CompletableFuture<Long> fast = appendUntilDeferred();
-        deferred.remove().run();
-        assertThat(fast).isCompleted();
+        commitOnIdleThread();
     }
 
     @Test
@@ -239,12 +228,18 @@ final class LoneAppenderTest {
         return text;
     }
 
-    /** The committer's thread keeps the work until it has once found none. */
+    /** The committer's thread takes any append that arrives while it is awake. */
     private void appendUntilOwnSync() {
         int before = ownSyncs.get();
         while (ownSyncs.get() == before) {
             log.append(next());
         }
+    }
+
+    private void commitOnIdleThread() {
+        CompletableFuture<Long> kept = appendUntilDeferred();
+        deferred.remove().run();
+        assertThat(kept.join()).isEqualTo(appended.size() - 1);
     }
 
     /** Returns the append whose commit the log has left to this thread. */

@@ -82,7 +82,7 @@ final class LendingEventLoopTest {
             assertThat(ask(other, PING)).isEqualTo(PING);
 
             assertThat(ask(client, APPEND)).isEqualTo(NOT_IDLE);
-            assertThat(ask(client, APPEND)).isEqualTo(SYNCED);
+            appendUntilLent(client);
         }
     }
 
