@@ -59,8 +59,12 @@ public final class Batches {
                             .formatted(countMax, own.length));
         }
         long bytes = 0;
+        ByteBuffer previous = null;
         for (int n = 0; n < own.length; n++) {
-            own[n] = own[n].duplicate();
+            // A node passes the same placeholder for all but one record of a compressed batch.
+            boolean repeats = n > 0 && own[n] == previous;
+            previous = own[n];
+            own[n] = repeats ? own[n - 1] : previous.duplicate();
             requireFits(own[n].remaining());
             bytes += own[n].remaining();
         }

@@ -165,9 +165,8 @@ public final class FileChain {
 
     /** The last file is half full: creates the next one in the background if it is large. */
     void prepareAhead() {
-        StreamFile last = last();
-        int size = sizeAfter(last.sizeBytes());
-        if (next == null && size >= FileFactory.PREPARED_AHEAD_FROM_BYTES) {
+        int size = next == null ? sizeAfter(last().sizeBytes()) : 0;
+        if (size >= FileFactory.PREPARED_AHEAD_FROM_BYTES) {
             next = prepareOn(engine.preparer(), size, FileHeader.BYTES);
         }
     }

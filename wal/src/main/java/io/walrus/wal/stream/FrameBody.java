@@ -125,7 +125,12 @@ public sealed interface FrameBody {
             for (ByteBuffer payload : payloads) {
                 int length = payload.remaining();
                 to.putInt(lengthAt, length);
-                to.put(payloadAt, payload, payload.position(), length);
+                if (length == 1) {
+                    // For a node's placeholders, setting up a bulk copy would be the main cost.
+                    to.put(payloadAt, payload.get(payload.position()));
+                } else {
+                    to.put(payloadAt, payload, payload.position(), length);
+                }
                 lengthAt += FrameFormat.LENGTH_BYTES;
                 payloadAt += length;
             }
