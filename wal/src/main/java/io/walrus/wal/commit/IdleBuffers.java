@@ -27,6 +27,10 @@ final class IdleBuffers {
         for (Map.Entry<StreamFile, Stream> last : before.entrySet()) {
             if (!now.containsKey(last.getKey())) {
                 last.getValue().releaseBuffer(last.getKey());
+                if (last.getKey().bytes().hasBuffer()) {
+                    // The disk is full, or an append has just taken a new buffer.
+                    now.put(last.getKey(), last.getValue());
+                }
             }
         }
         before = now;

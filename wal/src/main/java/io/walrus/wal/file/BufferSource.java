@@ -43,6 +43,16 @@ interface BufferSource {
      */
     default void requireIntact(WriteBuffer buffer, boolean isFull) throws IOException {}
 
+    /** Whether the current buffer has disk space of its own, and can therefore {@link #keep}. */
+    default boolean holdsSpace() {
+        return false;
+    }
+
+    /** Makes the current buffer durable, so that recovery copies its frames to the file. */
+    default void keep() throws IOException {
+        throw new UnsupportedOperationException("these buffers are only in memory");
+    }
+
     /**
      * Gives up all buffers.
      *

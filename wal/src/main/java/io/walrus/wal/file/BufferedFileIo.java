@@ -1,7 +1,10 @@
 package io.walrus.wal.file;
 
+import io.walrus.wal.WalException;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.format.FrameFormat;
+import io.walrus.wal.health.DiskErrors;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -15,6 +18,10 @@ import java.nio.ByteBuffer;
  * memory for a buffer, frames go through the mapping. Very large frames bypass both; see {@link
  * WriteThrough}.
  *
+ * <p>If the buffer {@linkplain #holdsSpace holds space}, the file is not filled first, so a full
+ * disk may refuse the write. The frames then stay in the buffer, where a sync makes them durable,
+ * and appends are refused once it is full.
+ *
  * <p>Readers use the mapping below the buffer's base. Above it they copy from the buffer, and the
  * copy is valid only if the file still has the same buffer afterwards.
  */
@@ -23,6 +30,7 @@ public final class BufferedFileIo implements FileIo {
     private final FileHandle handle;
     private final UnbufferedFileIo file;
     private final BufferSource source;
+    private final InlineSyncs syncs;
     private final WriteThrough through;
     private volatile WriteBuffer buffer;
 
@@ -33,6 +41,10 @@ public final class BufferedFileIo implements FileIo {
     private int end;
 
     private boolean toBuffer;
+    private Ends streamEnds;
+
+    /** The frames below this position are durable only in the buffer; 0 if there are none. */
+    private int keptEnd;
 
     /** Creates a file of a journaled log. */
     public BufferedFileIo(
@@ -44,13 +56,15 @@ public final class BufferedFileIo implements FileIo {
         this.handle = handle;
         this.file = file;
         this.source = source;
-        this.through = new WriteThrough(handle, file);
+        this.syncs = new InlineSyncs(handle.path());
+        this.through = new WriteThrough(handle, file, syncs);
     }
 
     @Override
     public void ensureBuffer(int position, int length, Ends ends) throws IOException {
         WriteBuffer current = buffer;
         if (current == null || !current.fits(position, length)) {
+            streamEnds = ends;
             flush(true);
             buffer = null;
             // A reader that copies the old bytes must see that the buffer has changed.
@@ -114,21 +128,55 @@ public final class BufferedFileIo implements FileIo {
 
     @Override
     public void flushBuffer() throws IOException {
-        flush(false);
+        try {
+            flush(false);
+        } catch (WalException noSpace) {
+            if (keptEnd < end) {
+                source.keep();
+                source.requireIntact(buffer, false);
+                keptEnd = end;
+            }
+        }
     }
 
+    /** Throws a {@link WalException} if the frames must stay in the buffer for lack of space. */
     private void flush(boolean isFull) throws IOException {
         WriteBuffer current = buffer;
-        if (current != null && current.isBehind()) {
-            DiskFile to = handle.acquire();
-            try {
-                to.write(current.unwrittenFrom(), current.unwritten());
-            } finally {
-                handle.release();
-            }
-            source.requireIntact(current, isFull);
-            current.written();
+        if (current == null || !current.isBehind()) {
+            return;
         }
+        if (source.holdsSpace()) {
+            streamEnds.requireSpace();
+        }
+        DiskFile to = handle.acquire();
+        try {
+            write(current, to);
+            source.requireIntact(current, isFull);
+            if (keptEnd > 0) {
+                // The durable copy is about to be overwritten.
+                syncs.run(() -> to.force(current.unwrittenFrom(), keptEnd));
+                keptEnd = 0;
+            }
+        } finally {
+            handle.release();
+        }
+        current.written();
+    }
+
+    private void write(WriteBuffer frames, DiskFile to) throws IOException {
+        try {
+            to.write(frames.unwrittenFrom(), frames.unwritten());
+        } catch (IOException refused) {
+            if (source.holdsSpace() && FullDisk.isToldBy(refused)) {
+                throw DiskErrors.of("store an append", handle.path(), refused);
+            }
+            throw refused;
+        }
+    }
+
+    @Override
+    public boolean holdsSpace() {
+        return buffer != null && source.holdsSpace();
     }
 
     @Override
@@ -145,11 +193,14 @@ public final class BufferedFileIo implements FileIo {
     @Override
     public void releaseBuffer() throws IOException {
         flushBuffer();
-        discardBuffer(true);
+        if (keptEnd == 0) {
+            discardBuffer(true);
+        }
     }
 
     private void discardBuffer(boolean written) {
         buffer = null;
+        keptEnd = 0;
         source.release(written);
     }
 
@@ -171,7 +222,7 @@ public final class BufferedFileIo implements FileIo {
         } else {
             file.force(usedBytes);
         }
-        through.requireNoFailure();
+        syncs.requireNoFailure();
     }
 
     @Override
@@ -179,7 +230,7 @@ public final class BufferedFileIo implements FileIo {
         DiskFile.Forcing begun = file.startForce(usedBytes);
         return () -> {
             begun.await();
-            through.requireNoFailure();
+            syncs.requireNoFailure();
         };
     }
 

@@ -23,11 +23,20 @@ public interface FileIo extends Closeable {
 
         /** Frames below it are in the journal, exclusive. */
         long visibleEnd();
+
+        /**
+         * Called before buffered frames take new space on the disk.
+         *
+         * @throws io.walrus.wal.WalException if that space is needed for the log's reserve
+         */
+        default void requireSpace() {}
     }
 
     /**
-     * Ensures space for a frame in the write buffer; may write committed frames to the file. A
-     * failure is final.
+     * Ensures space for a frame in the write buffer; may write committed frames to the file.
+     *
+     * @throws io.walrus.wal.WalException if the disk has no space for them; nothing has changed
+     * @throws IOException if the state of the file is unknown, which is final
      */
     default void ensureBuffer(int position, int length, Ends ends) throws IOException {}
 
@@ -58,7 +67,10 @@ public interface FileIo extends Closeable {
         throw new UnsupportedOperationException("this file must be filled before it is written");
     }
 
-    /** Writes the buffered frames to the file. A failure is final. */
+    /**
+     * Writes the buffered frames to the file, or makes them durable in the buffer if the disk is
+     * full. A failure is final.
+     */
     default void flushBuffer() throws IOException {}
 
     /**
@@ -78,7 +90,12 @@ public interface FileIo extends Closeable {
         return false;
     }
 
-    /** As {@link #flushBuffer}; also releases the memory until the next append. */
+    /** Whether the write buffer can keep its frames on a full disk, so that they need no fill. */
+    default boolean holdsSpace() {
+        return false;
+    }
+
+    /** As {@link #flushBuffer}; also releases the buffer if its frames have reached the file. */
     default void releaseBuffer() throws IOException {}
 
     /** A reader's view of the used part of the file. */

@@ -60,6 +60,9 @@ public final class StreamFile {
     /** The disk has allocated every byte below. */
     private volatile int filledBytes;
 
+    /** Frames below this position need no fill while the write buffer holds space for them. */
+    private int heldBytes;
+
     /** How far {@link #fillAhead} may go. */
     private volatile int aheadBytes;
 
@@ -144,7 +147,12 @@ public final class StreamFile {
 
     private void fill(int neededBytes, int frameBytes, long nowMillis) throws IOException {
         synchronized (filling) {
-            if (!isFilledTo(neededBytes)) {
+            if (bytes.holdsSpace()) {
+                // An empty fill maps the file, which must precede a write; see FileHandle.mapped.
+                bytes.fill(usedBytes, usedBytes);
+                heldBytes = bytes.bufferEnd();
+            } else if (!isFilledTo(neededBytes)) {
+                filledBytes = Math.max(filledBytes, usedBytes);
                 fillTo(Math.max(neededBytes, fillGoal(frameBytes, nowMillis)));
                 filledAtMillis = nowMillis;
             }
@@ -163,7 +171,8 @@ public final class StreamFile {
                 frameBytes < BufferSource.BULK_FRAME_BYTES_MIN
                         && aheadBytes - usedBytes < AHEAD_BYTES
                         && aheadBytes < sizeBytes
-                        && hasLargeBuffer();
+                        && hasLargeBuffer()
+                        && !bytes.holdsSpace();
         if (starts) {
             aheadBytes = (int) Math.min(sizeBytes, usedBytes + 2L * AHEAD_BYTES);
         }
@@ -216,9 +225,9 @@ public final class StreamFile {
         return (filledBytes / step + 1) * step;
     }
 
-    /** Whether the disk has allocated every byte below a position. */
+    /** Whether the disk has space for every byte below a position. Call it as the writer. */
     public boolean isFilledTo(int position) {
-        return position <= filledBytes;
+        return position <= filledBytes || (position <= heldBytes && bytes.holdsSpace());
     }
 
     /**
@@ -301,6 +310,7 @@ public final class StreamFile {
         stopFillingAhead();
         bytes.release();
         filledBytes = usedBytes;
+        heldBytes = 0;
     }
 
     public Path path() {

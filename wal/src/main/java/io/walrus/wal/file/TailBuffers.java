@@ -2,6 +2,7 @@ package io.walrus.wal.file;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Write buffers in the mapping of a tail file, for logs without a journal. */
@@ -81,6 +82,16 @@ final class TailBuffers implements BufferSource {
         if (tail != null && !isBusy && !tail.holds(buffer.unwritten())) {
             throw new IOException("the disk has damaged buffered entries in a tail file");
         }
+    }
+
+    @Override
+    public boolean holdsSpace() {
+        return tail != null && tail.isEnlarged();
+    }
+
+    @Override
+    public void keep() throws IOException {
+        tails.sync(Objects.requireNonNull(tail));
     }
 
     @Override

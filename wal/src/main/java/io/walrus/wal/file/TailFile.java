@@ -1,18 +1,23 @@
 package io.walrus.wal.file;
 
+import io.walrus.wal.disk.Disk;
+import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.disk.MappedRegion;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.TailHeader;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A small mapped file that holds one write buffer. It is never synced: it protects against the end
- * of the process, not of the machine. Used by one stream file's writer at a time.
+ * A small mapped file that holds one write buffer. It protects against the end of the process, and
+ * is synced only if a full disk refuses its frames. Used by one stream file's writer at a time.
  */
 final class TailFile {
 
+    private final Path path;
     private final MappedRegion region;
     private final ByteBuffer bytes;
     private final ByteBuffer view;
@@ -20,7 +25,8 @@ final class TailFile {
     private FileHeader owner;
     private long firstOffset;
 
-    TailFile(MappedRegion region) {
+    TailFile(Path path, MappedRegion region) {
+        this.path = path;
         this.region = region;
         bytes = region.bytes();
         view = bytes.duplicate();
@@ -58,6 +64,16 @@ final class TailFile {
     /** Clears the buffer; its frames are in the stream file. */
     void clear() {
         TailHeader.clear(bytes);
+    }
+
+    Path path() {
+        return path;
+    }
+
+    void force(Disk disk) throws IOException {
+        try (DiskFile file = disk.open(path)) {
+            file.force(region, 0, bytes.capacity());
+        }
     }
 
     void unmap() {

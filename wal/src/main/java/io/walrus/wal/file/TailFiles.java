@@ -7,7 +7,6 @@ import io.walrus.wal.format.TailHeader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
@@ -16,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The tail files of a log: created when a busy stream file needs one, reused, and deleted when the
  * log is closed. Any thread; the monitor is held while one is created.
+ *
+ * <p>The frames in an enlarged one have no space in their own file yet. It therefore ends with that
+ * much ballast, which recovery cuts off before it copies them.
  */
 public final class TailFiles {
 
@@ -24,10 +26,13 @@ public final class TailFiles {
     /** Buffers are enlarged only while all that are in use take less than this. */
     private static final int PLENTY_BYTES = 8 << 20;
 
+    /** The frames may also occupy parts of two more blocks, and the file system's metadata. */
+    private static final int BALLAST_BYTES = BufferSource.ENLARGED_BYTES + 4 * Disk.BLOCK_BYTES;
+
     private final Disk disk;
     private final Path dir;
     private final Deque<TailFile> free = new ArrayDeque<>();
-    private final List<Path> made = new ArrayList<>();
+    private int madeCount;
     private long bytesOnDisk;
     private int usedBytes;
 
@@ -51,8 +56,8 @@ public final class TailFiles {
                         .orElse(null);
         if (slot != null) {
             free.remove(slot);
-        } else if (made.size() < SLOTS_MAX) {
-            slot = make(TailHeader.BYTES + bufferBytes(isEnlarged));
+        } else if (madeCount < SLOTS_MAX) {
+            slot = make(isEnlarged);
         } else {
             return null;
         }
@@ -64,15 +69,17 @@ public final class TailFiles {
         return isEnlarged ? BufferSource.ENLARGED_BYTES : BufferSource.USUAL_BYTES_MAX;
     }
 
-    private TailFile make(int fileBytes) throws IOException {
+    private TailFile make(boolean isEnlarged) throws IOException {
+        int mappedBytes = TailHeader.BYTES + bufferBytes(isEnlarged);
+        int fileBytes = mappedBytes + (isEnlarged ? BALLAST_BYTES : 0);
         if (!disk.exists(dir)) {
             disk.createDirectory(dir);
         }
-        Path path = dir.resolve(HexFormat.of().toHexDigits((short) made.size()) + ".tail");
+        Path path = dir.resolve(HexFormat.of().toHexDigits((short) madeCount) + ".tail");
         try (DiskFile file = disk.create(path)) {
             FileFactory.fill(file, 0, fileBytes);
-            var slot = new TailFile(file.map(fileBytes));
-            made.add(path);
+            var slot = new TailFile(path, file.map(mappedBytes));
+            madeCount++;
             bytesOnDisk += fileBytes;
             return slot;
         } catch (IOException refused) {
@@ -96,13 +103,20 @@ public final class TailFiles {
         free.add(slot);
     }
 
-    /** Deletes all tail files. Every frame is in its stream file, so all of them are free. */
+    /** Makes a tail file and its name durable. */
+    void sync(TailFile slot) throws IOException {
+        slot.force(disk);
+        disk.syncDirectory(dir);
+        disk.syncDirectory(dir.getParent());
+    }
+
+    /** Deletes the tail files, except those that keep frames because the disk is full. */
     synchronized void remove() throws IOException {
+        List<Path> unused = free.stream().map(TailFile::path).toList();
         close();
-        for (Path path : made) {
+        for (Path path : unused) {
             disk.delete(path);
         }
-        made.clear();
         bytesOnDisk = 0;
     }
 

@@ -56,7 +56,7 @@ public final class WriteBuffers {
                 : new BufferedFileIo(handle, file, new TailBuffers(tailFiles, file, fileBytes));
     }
 
-    /** Every frame is in its file: deletes the tail files. */
+    /** Deletes the tail files that hold no frames. No append may follow. */
     public void clear() throws IOException {
         if (tailFiles != null) {
             tailFiles.remove();

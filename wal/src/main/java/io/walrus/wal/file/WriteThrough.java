@@ -5,7 +5,6 @@ import io.walrus.wal.format.JournalRecord;
 import io.walrus.wal.health.DiskErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes large frames straight to one file, without filling their range with zeros first. The write
@@ -13,20 +12,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A full disk may accept only the start of a frame. That part is erased and synced before the
  * append is refused. Otherwise recovery could take it for damage, or even for a whole frame if the
- * rest consists of zeros. The monitor is held while a frame is erased.
+ * rest consists of zeros.
  */
 final class WriteThrough {
     private static final int FRAME_BYTES_MAX = 2 << 20;
 
     private final FileHandle handle;
     private final UnbufferedFileIo file;
+    private final InlineSyncs syncs;
 
     /** After a refusal the file is filled first, so that retries on a full disk cost no sync. */
     private boolean wasRefused;
 
-    private @Nullable Throwable eraseFailure;
-
-    WriteThrough(FileHandle handle, UnbufferedFileIo file) {
+    WriteThrough(FileHandle handle, UnbufferedFileIo file, InlineSyncs syncs) {
+        this.syncs = syncs;
         this.handle = handle;
         this.file = file;
     }
@@ -53,7 +52,7 @@ final class WriteThrough {
             to.write(position, frame);
         } catch (IOException refused) {
             wasRefused = true;
-            erase(to, position, frame.rewind());
+            syncs.run(() -> erase(to, position, frame.rewind()));
             throw DiskErrors.of("store an append", handle.path(), refused);
         } finally {
             handle.wrote();
@@ -62,28 +61,14 @@ final class WriteThrough {
     }
 
     /** Overwrites only what has reached the file, because the rest has no space on the disk. */
-    private synchronized void erase(DiskFile in, int position, ByteBuffer scratch)
-            throws IOException {
-        try {
-            int written = in.read(position, scratch);
-            while (written > 0 && scratch.get(written - 1) == 0) {
-                written--;
-            }
-            if (written > 0) {
-                FileFactory.fill(in, position, (long) position + written);
-                in.force(position, position + written);
-            }
-        } catch (IOException | RuntimeException | Error failed) {
-            eraseFailure = failed;
-            throw failed;
+    private static void erase(DiskFile in, int position, ByteBuffer scratch) throws IOException {
+        int written = in.read(position, scratch);
+        while (written > 0 && scratch.get(written - 1) == 0) {
+            written--;
         }
-    }
-
-    /** Called after each sync of the file, since the system may report lost pages only once. */
-    synchronized void requireNoFailure() throws IOException {
-        if (eraseFailure != null) {
-            throw new IOException(
-                    "could not erase a refused append in " + handle.path(), eraseFailure);
+        if (written > 0) {
+            FileFactory.fill(in, position, (long) position + written);
+            in.force(position, position + written);
         }
     }
 }

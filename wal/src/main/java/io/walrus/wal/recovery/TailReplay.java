@@ -2,6 +2,7 @@ package io.walrus.wal.recovery;
 
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
@@ -32,7 +33,7 @@ final class TailReplay {
         boolean removed = false;
         for (String name : disk.list(dir)) {
             Path path = dir.resolve(name);
-            replay(bytesOf(path));
+            replay(path, bytesOf(path));
             disk.delete(path);
             removed = true;
         }
@@ -50,7 +51,7 @@ final class TailReplay {
         }
     }
 
-    private void replay(ByteBuffer tail) throws IOException {
+    private void replay(Path tailPath, ByteBuffer tail) throws IOException {
         TailHeader header = TailHeader.read(tail);
         if (header == null) {
             return;
@@ -65,10 +66,26 @@ final class TailReplay {
                 int from = header.position();
                 int to = from + end - TailHeader.BYTES;
                 if (isThat(file, owner)) {
-                    file.write(from, tail.limit(end).position(TailHeader.BYTES));
+                    copy(tailPath, tail.limit(end), file, from);
                     file.force(from, to);
                 }
             }
+        }
+    }
+
+    /** If the disk is full, the rest of the tail file makes room for its frames. */
+    private void copy(Path tailPath, ByteBuffer tail, DiskFile to, int position)
+            throws IOException {
+        try {
+            to.write(position, tail.position(TailHeader.BYTES));
+        } catch (IOException refused) {
+            if (!FullDisk.isToldBy(refused)) {
+                throw refused;
+            }
+            try (DiskFile source = disk.open(tailPath)) {
+                source.truncate(tail.limit());
+            }
+            to.write(position, tail.position(TailHeader.BYTES));
         }
     }
 

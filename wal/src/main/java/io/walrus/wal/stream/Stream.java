@@ -325,7 +325,11 @@ public final class Stream implements FileIo.Ends {
     private void put(StreamFile file, FrameBody body, int frameBytes, long millis)
             throws IOException {
         int position = file.usedBytes();
-        file.bytes().ensureBuffer(position, frameBytes, this);
+        try {
+            file.bytes().ensureBuffer(position, frameBytes, this);
+        } catch (WalException refused) {
+            throw observed(refused);
+        }
         if (!writeThrough(file, body, frameBytes, millis)) {
             ByteBuffer to = reserve(file, position, frameBytes);
             encode(file, body, millis, to, file.bytes().index(position));
@@ -403,7 +407,14 @@ public final class Stream implements FileIo.Ends {
     }
 
     private void requireReserve(StreamFile file, int endPosition) {
-        if (!file.isFilledTo(endPosition) && !chain.mayUseReserve()) {
+        if (!file.isFilledTo(endPosition)) {
+            requireSpace();
+        }
+    }
+
+    @Override
+    public void requireSpace() {
+        if (!chain.mayUseReserve()) {
             engine.reserve().requireWhole();
         }
     }
