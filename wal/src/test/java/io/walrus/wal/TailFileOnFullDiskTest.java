@@ -94,8 +94,8 @@ final class TailFileOnFullDiskTest {
         for (int n = 0; n < 300; n++) {
             append(1_000);
         }
-        // One write for the sync, and one for each full buffer of 64 KiB.
-        assertThat(writes).hasValueBetween(5, 6);
+        // One write for the sync, and one for the buffer that has filled up.
+        assertThat(writes).hasValue(2);
     }
 
     @Test

@@ -150,7 +150,7 @@ public final class BufferedFileIo implements FileIo {
         }
         DiskFile to = handle.acquire();
         try {
-            write(current, to);
+            write(current, isFull && source.holdsSpace(), to);
             source.requireIntact(current, isFull);
             if (keptEnd > 0) {
                 // The durable copy is about to be overwritten.
@@ -163,9 +163,9 @@ public final class BufferedFileIo implements FileIo {
         current.written();
     }
 
-    private void write(WriteBuffer frames, DiskFile to) throws IOException {
+    private void write(WriteBuffer frames, boolean toEnd, DiskFile to) throws IOException {
         try {
-            to.write(frames.unwrittenFrom(), frames.unwritten());
+            to.write(frames.unwrittenFrom(), toEnd ? frames.unwrittenToEnd() : frames.unwritten());
         } catch (IOException refused) {
             if (source.holdsSpace() && FullDisk.isToldBy(refused)) {
                 throw DiskErrors.of("store an append", handle.path(), refused);

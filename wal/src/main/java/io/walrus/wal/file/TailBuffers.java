@@ -1,5 +1,6 @@
 package io.walrus.wal.file;
 
+import io.walrus.wal.format.FrameFormat;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -7,9 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Write buffers in the mapping of a tail file, for logs without a journal. */
 final class TailBuffers implements BufferSource {
-
-    /** Longer frames are faster in a buffer that stays in the processor's cache. */
-    private static final int SHORT_FRAME_BYTES_MAX = 256;
 
     /** A buffer that fills this quickly is rewritten too often for the system to evict it. */
     private static final long BUSY_NANOS = 1_000_000;
@@ -47,14 +45,13 @@ final class TailBuffers implements BufferSource {
         return tail.begin(
                 position,
                 ends.nextOffset(),
-                tail.isEnlarged() ? enlargedBytesFor(frameBytes) : usualBytes);
+                tail.isEnlarged() ? enlargedBytesAt(position, frameBytes) : usualBytes);
     }
 
-    /** With bulk frames, a smaller buffer would make too many appends wait for a write. */
-    private static int enlargedBytesFor(int frameBytes) {
-        return frameBytes <= SHORT_FRAME_BYTES_MAX || frameBytes >= BULK_FRAME_BYTES_MIN
-                ? ENLARGED_BYTES
-                : CACHED_BYTES;
+    /** Linux caches an aligned write in one piece, which takes less time than many small ones. */
+    private int enlargedBytesAt(int position, int frameBytes) {
+        long end = ((position + frameBytes - 1L) / ENLARGED_BYTES + 1) * ENLARGED_BYTES;
+        return (int) Math.min(end, fileBytes & -FrameFormat.ALIGNMENT) - position;
     }
 
     /** Without a tail file, frames go through the file's mapping, which reports errors itself. */
@@ -73,8 +70,8 @@ final class TailBuffers implements BufferSource {
     }
 
     /**
-     * The system may evict a page of the tail file and read it again. Nothing syncs that file, so
-     * no call would report that the disk has lost the page in between.
+     * The system may evict a page of the tail file and read it again. That file is rarely synced,
+     * so no call would report that the disk has lost the page in between.
      */
     @Override
     public void requireIntact(WriteBuffer buffer, boolean isFull) throws IOException {

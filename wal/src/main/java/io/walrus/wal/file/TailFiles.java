@@ -24,10 +24,14 @@ public final class TailFiles {
     private static final int SLOTS_MAX = 1024;
 
     /** Buffers are enlarged only while all that are in use take less than this. */
-    private static final int PLENTY_BYTES = 8 << 20;
+    private static final int PLENTY_BYTES = 9 << 20;
+
+    /** An enlarged buffer ends at a round position, but starts up to one frame before the last. */
+    private static final int ENLARGED_BYTES =
+            BufferSource.ENLARGED_BYTES + BufferSource.USUAL_BYTES_MAX;
 
     /** The frames may also occupy parts of two more blocks, and the file system's metadata. */
-    private static final int BALLAST_BYTES = BufferSource.ENLARGED_BYTES + 4 * Disk.BLOCK_BYTES;
+    private static final int BALLAST_BYTES = ENLARGED_BYTES + 4 * Disk.BLOCK_BYTES;
 
     private final Disk disk;
     private final Path dir;
@@ -47,8 +51,7 @@ public final class TailFiles {
      * @throws IOException if the disk refuses another one; nothing is left of it
      */
     synchronized @Nullable TailFile acquire(boolean prefersEnlarged) throws IOException {
-        boolean isEnlarged =
-                prefersEnlarged && usedBytes + BufferSource.ENLARGED_BYTES <= PLENTY_BYTES;
+        boolean isEnlarged = prefersEnlarged && usedBytes + ENLARGED_BYTES <= PLENTY_BYTES;
         TailFile slot =
                 free.stream()
                         .filter(one -> one.isEnlarged() == isEnlarged)
@@ -66,7 +69,7 @@ public final class TailFiles {
     }
 
     private static int bufferBytes(boolean isEnlarged) {
-        return isEnlarged ? BufferSource.ENLARGED_BYTES : BufferSource.USUAL_BYTES_MAX;
+        return isEnlarged ? ENLARGED_BYTES : BufferSource.USUAL_BYTES_MAX;
     }
 
     private TailFile make(boolean isEnlarged) throws IOException {

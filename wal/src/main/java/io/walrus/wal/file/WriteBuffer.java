@@ -77,6 +77,17 @@ final class WriteBuffer {
         return bytes.duplicate().limit(filled).position(written);
     }
 
+    /** Like {@link #unwritten}, with zeros up to the end of the buffer if that is near. */
+    ByteBuffer unwrittenToEnd() {
+        if (capacity() - filled > BufferSource.USUAL_BYTES_MAX) {
+            return unwritten();
+        }
+        for (int at = FrameFormat.padded(filled); at < capacity(); at += Long.BYTES) {
+            bytes.putLong(at, 0);
+        }
+        return bytes.duplicate().position(written);
+    }
+
     int unwrittenFrom() {
         return base + written;
     }

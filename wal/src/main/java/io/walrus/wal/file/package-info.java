@@ -1,7 +1,6 @@
 /**
  * One file of a stream: written and read through a mapping or a channel, its last frames buffered
- * in memory, its frames found by offset. Files are made here, filled with zeros, so that no later
- * write finds the disk full.
+ * in memory, its frames found by offset. Files are made here.
  *
  * <p>The newest frames of a file are buffered in memory. A system call per entry would cost three
  * times as much as the rest of an append, so up to 32 KiB are written at once. The journal, or a
@@ -10,9 +9,11 @@
  *
  * <p>Files are filled with zeros before use. A write to a hole in a mapped file cannot report a
  * full disk; the process receives SIGBUS instead. A prefilled file also syncs faster. Fast topics
- * fill 128 KiB at a time, because smaller steps cost up to a quarter of their throughput. Slow
- * topics fill less, so that their syncs write less. The busiest files are filled ahead by a
- * background thread, because first writes to new pages would dominate their tail latency.
+ * fill 256 KiB at a time, because smaller steps cost up to a quarter of their throughput. Slow
+ * topics fill less, so that their syncs write less. The busiest files of a journaled log are filled
+ * ahead by a background thread, because first writes to new pages would dominate their tail
+ * latency. Without a journal they are not filled at all; see {@link
+ * io.walrus.wal.file.BufferedFileIo}.
  *
  * <p>The handle of a mapped file may be closed before the file is synced. The mapping keeps the
  * file open in the kernel, and {@code msync} still reports any failed write-back. Otherwise, 10,000
