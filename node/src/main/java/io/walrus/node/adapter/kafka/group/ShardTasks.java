@@ -88,8 +88,17 @@ final class ShardTasks {
         if (delayMillis <= 0) {
             due.run();
         } else {
-            task.cancel = scheduler.scheduleTimeout(delayMillis, due);
+            long millis = key.equals(EXPIRY) ? untilMultipleOf(delayMillis) : delayMillis;
+            task.cancel = scheduler.scheduleTimeout(millis, due);
         }
+    }
+
+    /**
+     * Expiry runs at fixed times of the day. If each coordinator waited for a whole interval, it
+     * would never run in a busy partition, whose coordinator changes more often.
+     */
+    private long untilMultipleOf(long intervalMillis) {
+        return intervalMillis - Math.floorMod(scheduler.currentTimeMillis(), intervalMillis);
     }
 
     private void run(
