@@ -103,6 +103,11 @@ public final class SocketlessListener {
         }
 
         @Override
+        public void runAfterReads(Runnable task) {
+            eventLoop.execute(task);
+        }
+
+        @Override
         public boolean usesTls() {
             return false;
         }

@@ -24,6 +24,9 @@ interface ClientSocket {
     /** How many bytes of the oldest unfinished write the operating system has taken. */
     long bytesSentOfCurrentWrite();
 
+    /** Runs a task once the event loop has polled its sockets again. */
+    void runAfterReads(Runnable task);
+
     /** Closes without waiting until the client has read everything. */
     void close();
 

@@ -3,6 +3,7 @@ package io.walrus.node.adapter.kafka;
 import io.netty.buffer.ByteBuf;
 import io.walrus.node.adapter.kafka.RequestRunner.Result;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
+import io.walrus.node.task.LoopShare;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
@@ -74,6 +75,7 @@ final class KafkaConnection implements FrameReader.Owner {
     private final String clientName;
     private final Authentication authentication;
     private final FrameReader reader;
+    private final LoopShare share;
     private final RequestRunner runner;
     private final ProducerReconnect reconnect;
     private final AtomicBoolean isTurnScheduled = new AtomicBoolean();
@@ -110,6 +112,8 @@ final class KafkaConnection implements FrameReader.Owner {
         var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
         this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
         var client = new RequestRunner.Client(address, socket.usesTls(), () -> isOpen);
+        this.share =
+                new LoopShare(shared.clock()::nanoTime, socket::runAfterReads, this::scheduleTurn);
         this.reconnect = new ProducerReconnect(shared.clock());
         this.runner =
                 new RequestRunner(
@@ -188,8 +192,8 @@ final class KafkaConnection implements FrameReader.Owner {
 
     private void turn() {
         sendReady();
-        while (!waiting.isEmpty() && mayStart(waiting.element())) {
-            start(waiting.remove());
+        while (!waiting.isEmpty() && share.hasTurn() && mayStart(waiting.element())) {
+            share.run(() -> start(waiting.remove()));
         }
         sendReady();
         applyPressure();

@@ -105,6 +105,11 @@ final class KafkaSocket implements ClientSocket {
     }
 
     @Override
+    public void runAfterReads(Runnable task) {
+        netty.executor().schedule(task, 0, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
     public void close() {
         netty.close();
     }

@@ -7,6 +7,7 @@ import io.vertx.core.net.NetSocket;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.routing.peer.PeerOptions;
+import io.walrus.node.task.LoopShare;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
@@ -18,6 +19,7 @@ import io.walrus.protocol.Verb;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -50,6 +52,7 @@ final class ClientSession {
     private final NetSocket socket;
     private final NettyChannel channel;
     private final Context context;
+    private final LoopShare share;
     private final RequestIntake intake;
     private final Reservation replies;
 
@@ -116,11 +119,14 @@ final class ClientSession {
             NodeMemory memory,
             ConnectionCounts counts,
             Runnable whenActive,
-            long nowNanos) {
+            LongSupplier clockNanos) {
         this.whenActive = whenActive;
         this.socket = socket;
         this.channel = new NettyChannel(socket);
         this.context = context;
+        this.share =
+                new LoopShare(
+                        clockNanos, channel::runAfterReads, () -> context.runOnContext(flushLater));
         this.intake =
                 new RequestIntake(
                         options.frameBytesMax(),
@@ -134,8 +140,8 @@ final class ClientSession {
         this.counts = counts;
         this.dispatcher = dispatcher;
         this.options = options;
-        this.lastRequestNanos = nowNanos;
-        this.progressNanos = nowNanos;
+        this.lastRequestNanos = clockNanos.getAsLong();
+        this.progressNanos = lastRequestNanos;
         // A connection that waits for memory keeps its last read, so only a few get large ones.
         if (counts.open()
                 <= memory.budget(NodeMemory.Use.UNPARSED).limitBytes() / 4 / LARGE_READ_BYTES) {
@@ -211,10 +217,18 @@ final class ClientSession {
             runningGroup = batch.group;
             hasShortReplies = batch.hasShortReplies();
             running++;
-            dispatcher.start(batch, (index, reply) -> settle(batch, index, reply), afterSettling);
-            if (batch.isSettled()) {
-                flushIfLarge();
+            if (RequestBatch.isPipelined(batch.group)) {
+                start(batch);
+            } else {
+                share.run(() -> start(batch));
             }
+        }
+    }
+
+    private void start(RequestBatch batch) {
+        dispatcher.start(batch, (index, reply) -> settle(batch, index, reply), afterSettling);
+        if (batch.isSettled()) {
+            flushIfLarge();
         }
     }
 
@@ -245,7 +259,7 @@ final class ClientSession {
     private boolean mayStart(RequestBatch batch) {
         if (running == 0) {
             return RequestBatch.isPipelined(batch.group)
-                    || !socket.writeQueueFull() && hasReplyMemory(batch);
+                    || share.hasTurn() && !socket.writeQueueFull() && hasReplyMemory(batch);
         }
         return RequestBatch.isPipelined(batch.group) && runningGroup == batch.group;
     }

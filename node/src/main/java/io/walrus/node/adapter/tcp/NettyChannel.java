@@ -5,6 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
+import java.util.concurrent.TimeUnit;
 
 /**
  * What a connection needs of its socket beyond the public API. This is the only use of internal
@@ -42,6 +43,12 @@ final class NettyChannel {
     long bytesSentOfCurrentWrite() {
         ChannelOutboundBuffer unsent = netty.channel().unsafe().outboundBuffer();
         return unsent == null ? 0 : unsent.currentProgress();
+    }
+
+    /** Netty would run an ordinary task before it polls the sockets, for up to a second. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The task reports its own failures.
+    void runAfterReads(Runnable task) {
+        netty.executor().schedule(task, 0, TimeUnit.NANOSECONDS);
     }
 
     /** Closes without waiting until the peer has read everything, which may never happen. */
