@@ -18,8 +18,9 @@ import java.util.TreeMap;
  *
  * <p>A producer's entries come into a segment without a gap: after one that was refused, those
  * behind it are refused too, until it is sent again. Of each producer the last {@value
- * #SEQUENCES_MAX} are known, and at least the last five batches. A {@link ProducerHistory} adds
- * what the topic's earlier segments have.
+ * #SEQUENCES_MAX} are known, and at least the last five batches. Those batches are enough for a
+ * Kafka producer, which never has more in flight. A {@link ProducerHistory} adds what the topic's
+ * earlier segments have.
  *
  * <p>Once a {@link ProducerEpoch} has entries, the earlier epochs of its producer are fenced. That
  * follows from the entries alone, so it needs no state of its own.
@@ -274,7 +275,7 @@ public final class ProducerTable {
         line.runs.addLast(run);
         line.next = run.end();
         // One run more than a producer needs, because the log may still refuse the last one.
-        while (isOld(line.runs.peekFirst(), line, keepsBatches)
+        while (isOld(line.runs.peekFirst(), line, first, keepsBatches)
                 && line.runs.size() > (keepsBatches ? ProducerHistory.RUNS_MIN + 1 : 1)) {
             line.forgottenEnd = line.runs.pollFirst().end();
         }
@@ -282,8 +283,9 @@ public final class ProducerTable {
     }
 
     /** A run of records may hold many requests, so it is kept until the last of them is old. */
-    private static boolean isOld(Run run, Line line, boolean isRecords) {
-        return line.next - (isRecords ? run.end() - 1 : run.sequence) > SEQUENCES_MAX;
+    private static boolean isOld(Run run, Line line, ProducerSequence next, boolean isRecords) {
+        return (next.isKafka() && run.offset != NOT_YET)
+                || line.next - (isRecords ? run.end() - 1 : run.sequence) > SEQUENCES_MAX;
     }
 
     /** Few long runs instead of many short ones. */

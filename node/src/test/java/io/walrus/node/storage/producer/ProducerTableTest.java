@@ -7,6 +7,7 @@ import static io.walrus.node.storage.producer.ProducerTable.Look.NEXT;
 import static io.walrus.node.storage.producer.ProducerTable.Look.OVERTAKEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.storage.format.ProducerSequence;
 import org.junit.jupiter.api.Test;
 
@@ -94,5 +95,28 @@ class ProducerTableTest {
 
     private static ProducerSequence mark(long sequence) {
         return new ProducerSequence(1, sequence);
+    }
+
+    @Test
+    void kafkaProducerTakesTheSameMemoryHoweverManyBatchesItSends() {
+        var producer = new ProducerEpoch(7, (short) 0);
+        for (int batch = 0; batch < 1_000; batch++) {
+            table.stored(table.begin(producer.at(batch), 1), 2L * batch);
+        }
+
+        assertThat(table.size()).isLessThan(10);
+        assertThat(table.offsetOf(producer.at(995))).isEqualTo(1_990);
+        assertThat(table.look(producer.at(990))).isEqualTo(FORGOTTEN);
+        assertThat(table.history(1)).isPresent();
+    }
+
+    @Test
+    void kafkaBatchesInFlightAreNeverForgotten() {
+        var producer = new ProducerEpoch(7, (short) 0);
+        for (int batch = 0; batch < 20; batch++) {
+            table.begin(producer.at(batch), 1);
+        }
+
+        assertThat(table.look(producer.at(0))).isEqualTo(KNOWN);
     }
 }
