@@ -95,9 +95,10 @@ public final class FrameReader {
             position = last.position();
             firstOffset = last.offset();
         } else {
-            int slot = offset == file.header().firstOffset() ? -1 : index().floor(offset);
-            position = slot < 0 ? FileHeader.BYTES : file.index().position(slot);
-            firstOffset = slot < 0 ? file.header().firstOffset() : file.index().offset(slot);
+            SparseIndex index = offset == file.header().firstOffset() ? null : index();
+            int slot = index == null ? -1 : index.floor(offset);
+            position = slot < 0 ? FileHeader.BYTES : index.position(slot);
+            firstOffset = slot < 0 ? file.header().firstOffset() : index.offset(slot);
         }
         previousPosition = -1;
         hopTo(offset);

@@ -40,7 +40,7 @@ public final class StreamFile {
     private final int seq;
     private final int sizeBytes;
     private final FileIo bytes;
-    private final SparseIndex index = new SparseIndex();
+    private volatile SparseIndex index = new SparseIndex();
     private volatile FileHeader header;
     private volatile int usedBytes;
     private volatile int syncedBytes;
@@ -331,6 +331,11 @@ public final class StreamFile {
 
     public SparseIndex index() {
         return index;
+    }
+
+    /** Saves memory once the stream is sealed. The monitor excludes {@link IndexBuilder}. */
+    public synchronized void coarsenIndex() {
+        index = index.coarse();
     }
 
     /** Offset of its first entry; if its header is damaged, an estimate from the file before it. */

@@ -136,6 +136,9 @@ public final class LogRecovery {
                 record.sealed(),
                 found.stopped());
         stream.chain().found(found.chain(), found.highestSeq());
+        if (stream.isSealRecorded()) {
+            stream.chain().coarsenIndexes();
+        }
         return stream;
     }
 

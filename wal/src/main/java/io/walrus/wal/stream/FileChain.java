@@ -372,8 +372,9 @@ public final class FileChain {
         return Arrays.copyOf(now, count);
     }
 
-    /** The stream is sealed: releases preallocated space. */
+    /** The stream is sealed: releases preallocated space, and most of the indexes. */
     public void finish() throws IOException {
+        coarsenIndexes();
         discardAhead();
         StreamFile last = last();
         if (last != null) {
@@ -381,6 +382,11 @@ public final class FileChain {
             last.bytes().releaseBuffer();
             last.bytes().trim(last.usedBytes());
         }
+    }
+
+    /** Call it only for a sealed stream. */
+    public void coarsenIndexes() {
+        Arrays.stream(files).forEach(StreamFile::coarsenIndex);
     }
 
     /** Deletes the directory of a stream that the catalogue does not have. */
