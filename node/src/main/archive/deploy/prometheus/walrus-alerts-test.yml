@@ -281,3 +281,15 @@ tests:
       - {alertname: WalrusTransactionStuck, eval_time: 12m, exp_alerts: []}
       - {alertname: WalrusCursorLagGrowing, eval_time: 80m, exp_alerts: []}
       - {alertname: WalrusKafkaLagGrowing, eval_time: 80m, exp_alerts: []}
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_limit_used_ratio{node="1",limit="topics"}', values: 0.5+0x20}
+      - {series: 'walrus_limit_used_ratio{node="2",limit="connections"}', values: 0.9+0x20}
+    alert_rule_test:
+      - {alertname: WalrusLimitNear, eval_time: 3m, exp_alerts: []}
+      - alertname: WalrusLimitNear
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2", limit: "connections"}
+            exp_annotations:
+              summary: "Node 2 has used more than 80% of the limit connections. 'walrus cluster health' says what to do."

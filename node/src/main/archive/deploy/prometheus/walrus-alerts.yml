@@ -133,6 +133,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A transaction that node {{ $labels.node }} coordinates has been unfinished for more than 5 minutes, and may hold back readers. 'walrus transaction list' shows it."
+      - alert: WalrusLimitNear
+        expr: walrus_limit_used_ratio > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} has used more than 80% of the limit {{ $labels.limit }}. 'walrus cluster health' says what to do."
       - alert: WalrusDeadLetters
         expr: walrus_group_dead_letters > 0
         labels: {severity: warning}

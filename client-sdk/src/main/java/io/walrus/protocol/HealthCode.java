@@ -125,6 +125,10 @@ public enum HealthCode {
             Severity.RISK,
             "On node {node}, requests are waiting for memory",
             "Slow down the clients, or raise the option memoryBytesMax"),
+    LIMIT_REACHED(
+            Severity.RISK,
+            "Node {node} has reached a limit",
+            "Until you do so, clients that need more are refused or have to wait"),
     COMPACTION_STALLED(
             Severity.RISK,
             "On node {node}, the compaction of {N partition} cannot finish",

@@ -44,6 +44,8 @@ import io.walrus.node.storage.write.LeasedWrites;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits;
 import io.walrus.node.task.MemoryAudit;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
@@ -219,7 +221,8 @@ public final class NodeWiring {
                 new StorageVerticle(
                         store,
                         "walrus-storage-" + options.nodeId() + "-" + System.identityHashCode(this),
-                        options.storageWorkers());
+                        options.storageWorkers(),
+                        FileBudget.of(options.connectionsMax()).logFiles());
         return parts.deploy(
                         outOfMemory.watched(verticle),
                         ThreadingModel.WORKER,
@@ -227,7 +230,7 @@ public final class NodeWiring {
                 .mapEmpty();
     }
 
-    /** Once a minute, samples the free space for a forecast and closes the files of idle topics. */
+    /** Once a minute, samples the free space, closes idle files, and warns about limits. */
     private Future<Void> watchDisk() {
         if (!isStopping) {
             diskTimer = vertx.setPeriodic(0, DiskForecast.SAMPLE_MILLIS, tick -> checkDisk());
@@ -240,6 +243,7 @@ public final class NodeWiring {
                         () -> {
                             console.sampleDisk();
                             store.closeIdleFiles();
+                            dataPlane().ifPresent(plane -> plane.limits().warn(options.nodeId()));
                             return null;
                         },
                         false)
@@ -493,6 +497,10 @@ public final class NodeWiring {
     }
 
     private Future<Void> openClientPort() {
+        Limits limits = plane().limits();
+        double connectionsMax = PartOptions.protocol(options).connectionsMax();
+        limits.watch(Limit.CONNECTIONS, () -> clientConnections.open() / connectionsMax);
+        limits.watch(Limit.OPEN_FILES, FileBudget::usedRatio);
         console.serving(plane(), scheduler);
         ReplicaSentence.adviceFor(metadata.view())
                 .ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));

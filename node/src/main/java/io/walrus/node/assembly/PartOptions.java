@@ -15,7 +15,7 @@ final class PartOptions {
         return new ProtocolOptions(
                 options.clientHost(),
                 options.frameBytesMax(),
-                options.connectionsMax(),
+                FileBudget.of(options.connectionsMax()).connections(),
                 options.inFlightRequestsMax(),
                 options.inFlightBytesMax(),
                 options.idleMillis(),

@@ -31,6 +31,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.PackReport;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.Limit;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
@@ -213,6 +214,11 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     @Override
     public List<Stalls.Stall> stalls() {
         return wiring.dataPlane().map(DataPlaneWiring::stalls).orElse(List.of());
+    }
+
+    @Override
+    public double usedRatio(Limit limit) {
+        return wiring.dataPlane().map(plane -> plane.limits().ratioOf(limit)).orElse(0.0);
     }
 
     @Override

@@ -17,9 +17,11 @@ public final class StorageVerticle extends VerticleBase {
     private final SegmentStore store;
     private final String poolName;
     private final int workers;
+    private final int openFilesMax;
     private WorkerExecutor pool;
 
-    public StorageVerticle(SegmentStore store, String poolName, int workers) {
+    public StorageVerticle(SegmentStore store, String poolName, int workers, int openFilesMax) {
+        this.openFilesMax = openFilesMax;
         this.store = store;
         this.poolName = poolName;
         this.workers = workers;
@@ -29,7 +31,7 @@ public final class StorageVerticle extends VerticleBase {
     public Future<?> start() {
         pool = vertx.createSharedWorkerExecutor(poolName, workers);
         try {
-            store.open(this::execute, Wal::open);
+            store.open(this::execute, options -> Wal.open(options.openFilesMax(openFilesMax)));
         } catch (RuntimeException refused) {
             pool.close();
             return Future.failedFuture(refused);

@@ -95,6 +95,8 @@ import io.walrus.node.storage.packed.PackReport;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
@@ -118,6 +120,7 @@ public final class DataPlaneWiring {
     private final MetadataService metadata;
     private final SegmentStore store;
     private final Stalls stalls;
+    private final Limits limits = new Limits();
 
     private final Replication replication;
     private final Rollover rollover;
@@ -209,6 +212,8 @@ public final class DataPlaneWiring {
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
         var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, store.writers());
         this.coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
+        coordinators.reportTo(limits);
+        limits.watch(Limit.TOPICS, changes::usedRatio);
         this.transactions =
                 new Transactions(
                         new TransactionLinks(router, participants, partitionTransactions::status),
@@ -587,6 +592,10 @@ public final class DataPlaneWiring {
     /** This node's seals, copies and rollovers that make no progress, longest first. */
     public List<Stalls.Stall> stalls() {
         return stalls.stalled();
+    }
+
+    public Limits limits() {
+        return limits;
     }
 
     /** Whether a segment that this node holds has no readable entries. */

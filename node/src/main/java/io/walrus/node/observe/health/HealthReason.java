@@ -22,7 +22,7 @@ public record HealthReason(HealthCode code, int node, long count, String topic, 
         return of(code, node, "");
     }
 
-    static HealthReason of(HealthCode code, int node, String detail) {
+    public static HealthReason of(HealthCode code, int node, String detail) {
         return new HealthReason(code, node, 1, "", detail);
     }
 

@@ -23,6 +23,7 @@ import java.util.Set;
  * @param featureLevel the highest level that it supports; 0 if that is not known
  * @param waitingForUpgrade its background work that needs a higher level
  * @param setAsideSegments the number of segments of which it has set entries aside
+ * @param warnings a sentence for each limit that it has nearly reached
  */
 public record NodeCondition(
         int id,
@@ -33,7 +34,8 @@ public record NodeCondition(
         boolean isComplete,
         int featureLevel,
         List<String> waitingForUpgrade,
-        int setAsideSegments) {
+        int setAsideSegments,
+        List<String> warnings) {
 
     private static final Set<HealthCode> WRITE_FAULTS =
             Set.of(HealthCode.LOG_FAILED, HealthCode.DISK_FULL, HealthCode.DISK_HANGS);
@@ -46,7 +48,17 @@ public record NodeCondition(
             long laggingSegments,
             List<HealthReason> faults,
             boolean isComplete) {
-        this(id, metadataLeader, hasLease, laggingSegments, faults, isComplete, 0, List.of(), 0);
+        this(
+                id,
+                metadataLeader,
+                hasLease,
+                laggingSegments,
+                faults,
+                isComplete,
+                0,
+                List.of(),
+                0,
+                List.of());
     }
 
     /** Fills in a missing feature level from what the members last said on their Raft ports. */
@@ -65,7 +77,8 @@ public record NodeCondition(
                         isComplete,
                         said,
                         waitingForUpgrade,
-                        setAsideSegments);
+                        setAsideSegments,
+                        warnings);
     }
 
     /** The condition of a node that has not answered. */
@@ -95,7 +108,8 @@ public record NodeCondition(
             @Required List<Fault> faults,
             int featureLevel,
             List<String> waitingForUpgrade,
-            int setAsideSegments) {}
+            int setAsideSegments,
+            List<String> warnings) {}
 
     /** The code is text, because a later release may send one that this node does not know. */
     private record Fault(String code, OptionalLong count, String topic, String detail) {
@@ -124,7 +138,8 @@ public record NodeCondition(
                         faults.stream().map(Fault::of).toList(),
                         featureLevel,
                         waitingForUpgrade,
-                        setAsideSegments);
+                        setAsideSegments,
+                        warnings);
         return ReportJson.write(report).encode();
     }
 
@@ -139,7 +154,8 @@ public record NodeCondition(
                 true,
                 node.featureLevel(),
                 node.waitingForUpgrade(),
-                node.setAsideSegments());
+                node.setAsideSegments(),
+                node.warnings());
     }
 
     /** Reads what a release without HEALTH reports in its METRICS. */

@@ -99,10 +99,13 @@ public record Verdict(
                 List.copyOf(reasons),
                 List.copyOf(idsOf(nodes, node -> !node.isComplete())),
                 UpgradeStatus.of(view, nodes),
-                nodes.stream()
-                        .filter(node -> node.setAsideSegments() > 0)
-                        .map(node -> setAsideNote(node, view))
-                        .toList());
+                nodes.stream().flatMap(node -> notesOf(node, view)).toList());
+    }
+
+    private static Stream<String> notesOf(NodeCondition node, ClusterMetadata view) {
+        return Stream.concat(
+                node.setAsideSegments() > 0 ? Stream.of(setAsideNote(node, view)) : Stream.empty(),
+                node.warnings().stream());
     }
 
     private static String setAsideNote(NodeCondition node, ClusterMetadata view) {

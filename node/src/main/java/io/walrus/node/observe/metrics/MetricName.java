@@ -214,6 +214,11 @@ enum MetricName {
             Type.GAUGE,
             "",
             "Connections and requests that are waiting for memory, by the label `use`"),
+    LIMIT_USED(
+            "limit.used",
+            Type.GAUGE,
+            "ratio",
+            "Share of each limit that is in use, by the label `limit`; at 1, it stops clients"),
     HTTP_CONNECTIONS("http.connections", Type.GAUGE, "", "Open HTTP connections"),
     HTTP_CONNECTIONS_REFUSED(
             "http.connections.refused",

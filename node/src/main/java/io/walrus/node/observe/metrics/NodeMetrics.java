@@ -18,6 +18,7 @@ import io.walrus.node.observe.status.ReaderLags;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.Limit;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.KafkaLag;
@@ -122,6 +123,7 @@ public final class NodeMetrics implements StorageObserver {
         registerDoors();
         registerSecurity();
         registerMemory();
+        registerLimits();
     }
 
     private void registerHealth() {
@@ -269,6 +271,13 @@ public final class NodeMetrics implements StorageObserver {
             gauge(MetricName.MEMORY_LIMIT, tags, node -> node.memory().budget(use).limitBytes());
             gauge(MetricName.MEMORY_USED, tags, node -> node.memory().budget(use).usedBytes());
             gauge(MetricName.MEMORY_WAITING, tags, node -> node.memory().budget(use).waiting());
+        }
+    }
+
+    private void registerLimits() {
+        for (Limit limit : Limit.values()) {
+            Tags tags = Tags.of("limit", limit.label());
+            gauge(MetricName.LIMIT_USED, tags, node -> node.usedRatio(limit));
         }
     }
 

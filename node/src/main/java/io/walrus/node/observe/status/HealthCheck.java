@@ -17,6 +17,7 @@ import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.Limits;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SharedRounds;
@@ -153,6 +154,15 @@ public final class HealthCheck {
         if (lacksMemory) {
             faults.add(HealthReason.of(HealthCode.MEMORY_EXHAUSTED, self.id()));
         }
+        var warnings = new ArrayList<String>();
+        for (Limits.Usage usage : parts.plane().limits().nearOrReached()) {
+            if (usage.isReached()) {
+                String detail = usage.limit().explanation();
+                faults.add(HealthReason.of(HealthCode.LIMIT_REACHED, self.id(), detail));
+            } else {
+                warnings.add(usage.warning(self.id()));
+            }
+        }
         return new NodeCondition(
                 self.id(),
                 self.metadataLeader(),
@@ -162,7 +172,8 @@ public final class HealthCheck {
                 true,
                 FeatureLevel.NEWEST,
                 waitingForUpgrade(),
-                parts.store().setAside().list(self.view()).size());
+                parts.store().setAside().list(self.view()).size(),
+                warnings);
     }
 
     private List<String> waitingForUpgrade() {

@@ -16,6 +16,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackReport;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.Limit;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Stalls;
 import io.walrus.report.GroupReport;
@@ -138,6 +139,11 @@ public interface NodeStatus {
     /** The state of the certificate and the tokens. */
     default SecurityState security() {
         return SecurityState.NONE;
+    }
+
+    /** The share of a limit that is in use. */
+    default double usedRatio(Limit limit) {
+        return 0;
     }
 
     /** The memory budget. */

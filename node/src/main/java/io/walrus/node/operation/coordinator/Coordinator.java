@@ -1,6 +1,7 @@
 package io.walrus.node.operation.coordinator;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.task.Limit;
 import java.util.List;
 
 /**
@@ -32,4 +33,9 @@ public interface Coordinator {
 
     /** Returns the approximate size of the state on the heap. */
     long stateBytes();
+
+    /** Returns the share of a limit that this coordinator uses, or 0 if it has no such limit. */
+    default double usedRatio(Limit limit) {
+        return 0;
+    }
 }

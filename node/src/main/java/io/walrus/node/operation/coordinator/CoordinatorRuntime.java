@@ -8,6 +8,8 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.operation.topic.StateReplicas;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.TopicFailure;
 import java.util.Comparator;
@@ -81,6 +83,25 @@ public final class CoordinatorRuntime {
                 .flatMap(Terms::failedLoads)
                 .sorted(Comparator.comparing(TopicFailure::topic))
                 .toList();
+    }
+
+    /** Makes the fullest coordinator of each kind stand for its limits. */
+    public void reportTo(Limits limits) {
+        limits.watch(
+                Limit.GROUP_MEMORY,
+                () -> kinds.stream().mapToDouble(kind -> kind.memory.usedRatio()).max().orElse(0));
+        for (Limit limit :
+                List.of(Limit.GROUP_ENTRIES, Limit.TRANSACTIONS, Limit.TRANSACTIONAL_IDS)) {
+            limits.watch(limit, () -> usedRatio(limit));
+        }
+    }
+
+    private double usedRatio(Limit limit) {
+        return kinds.stream()
+                .<Coordinator>flatMap(Terms::loaded)
+                .mapToDouble(coordinator -> coordinator.usedRatio(limit))
+                .max()
+                .orElse(0);
     }
 
     /** Ends the background work of all terms. */

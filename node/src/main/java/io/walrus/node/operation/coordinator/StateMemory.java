@@ -40,6 +40,10 @@ public final class StateMemory {
         return bytes < SMALL_STATE_BYTES || Math.max(bytes, usedBytes.get()) < bytesMax;
     }
 
+    double usedRatio() {
+        return (double) usedBytes.get() / bytesMax;
+    }
+
     /** Records that a state has grown or shrunk by this many bytes. */
     void add(long bytes) {
         long used = usedBytes.addAndGet(bytes);

@@ -8,6 +8,7 @@ import io.walrus.node.operation.group.GroupChange.Kind;
 import io.walrus.node.operation.read.TopicReads;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Limit;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -324,6 +325,11 @@ public final class GroupCoordinator implements Coordinator {
     @Override
     public long stateBytes() {
         return store.bytes();
+    }
+
+    @Override
+    public double usedRatio(Limit limit) {
+        return limit == Limit.GROUP_ENTRIES ? store.usedRatio() : 0;
     }
 
     @Override

@@ -316,6 +316,12 @@ final class GroupState {
         return Math.max(0, isByKey() ? free : Math.min(free, wanted));
     }
 
+    /** It is 1 when there is no {@link #room}. */
+    double usedRatio() {
+        return Math.max(
+                (double) pending.size() / PENDING_MAX, (double) pending.blocked() / BLOCKED_MAX);
+    }
+
     /**
      * A number for entries that are looked at and must not be due meanwhile. Claims are not stored:
      * what becomes of the entries is, by a change.

@@ -95,6 +95,10 @@ final class StoredState {
         return result;
     }
 
+    synchronized double usedRatio() {
+        return state == null ? 0 : state.usedRatio();
+    }
+
     /** Sets the listener that gets the first due time whenever that moves to an earlier time. */
     void whenDueEarlier(LongConsumer listener) {
         whenDueEarlier = listener;

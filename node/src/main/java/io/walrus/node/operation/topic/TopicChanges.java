@@ -305,4 +305,9 @@ public final class TopicChanges {
     private boolean isKnown(String topic) {
         return metadata.view().topic(topic).isPresent();
     }
+
+    /** The share of {@code topicsMax} that the cluster has. */
+    public double usedRatio() {
+        return (double) TopicKind.countedIn(metadata.view()) / topicsMax;
+    }
 }

@@ -12,6 +12,7 @@ import io.walrus.node.operation.transaction.TransactionState.Unfinished;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.producer.InTransaction;
+import io.walrus.node.task.Limit;
 import io.walrus.node.task.Pauses;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
@@ -382,5 +383,10 @@ final class TransactionCoordinator implements Coordinator {
     @Override
     public synchronized long stateBytes() {
         return (long) BYTES_PER_ITEM * (state.holders().size() + state.participantCount());
+    }
+
+    @Override
+    public synchronized double usedRatio(Limit limit) {
+        return rules.usedRatio(limit);
     }
 }

@@ -10,6 +10,7 @@ import io.walrus.node.operation.transaction.TransactionRecord.Joined;
 import io.walrus.node.operation.transaction.TransactionState.Unfinished;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.ProducerEpoch;
+import io.walrus.node.task.Limit;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayList;
@@ -250,6 +251,21 @@ final class TransactionRules {
                                     state.unfinished().size(),
                                     state.participantCount()));
         }
+    }
+
+    /** Idle ids do not count, because they make room for new ones. */
+    double usedRatio(Limit limit) {
+        return switch (limit) {
+            case TRANSACTIONS ->
+                    Math.max(
+                            (double) state.unfinished().size() / UNFINISHED_MAX,
+                            (double) state.participantCount() / ALL_PARTICIPANTS_MAX);
+            case TRANSACTIONAL_IDS -> {
+                long idle = idleIds(clockMillis.getAsLong() - IDLE_MILLIS_MIN).count();
+                yield (double) (state.holders().size() - idle) / IDS_MAX;
+            }
+            default -> 0;
+        };
     }
 
     /** Ids are forgotten only here, since only new ones make the state grow. */

@@ -13,6 +13,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,32 @@ class ConnectionLimitsTest {
             assertThat(client.ask("PUT c x")).startsWith("ERR NO_TOPIC");
             assertThat(client.ask("DELETE a")).isEqualTo("OK");
             assertThat(client.ask("REGISTER c")).isEqualTo("OK");
+        }
+    }
+
+    @Test
+    void healthWarnsBeforeALimitAndReportsItOnceItIsReached() {
+        try (RawClient client = connect(draft -> draft.topicsMax = 5)) {
+            for (String topic : List.of("a", "b", "c", "d")) {
+                assertThat(client.ask("HEALTH")).doesNotContain("limit");
+                assertThat(client.ask("REGISTER " + topic)).isEqualTo("OK");
+            }
+            assertThat(client.ask("HEALTH"))
+                    .contains("Node 1 has used 80% of the limit topics")
+                    .doesNotContain("limit_reached");
+
+            assertThat(client.ask("REGISTER e")).isEqualTo("OK");
+            assertThat(client.ask("HEALTH")).contains("limit_reached", "raise topicsMax");
+
+            assertThat(client.ask("DELETE e")).isEqualTo("OK");
+            assertThat(client.ask("HEALTH")).doesNotContain("limit_reached");
+        }
+    }
+
+    @Test
+    void healthReportsThatNoFurtherClientCanConnect() {
+        try (RawClient client = connect(draft -> draft.connectionsMax = 1)) {
+            assertThat(client.ask("HEALTH")).contains("limit_reached", "raise connectionsMax");
         }
     }
 

@@ -75,7 +75,8 @@ final class VerdictTest {
     }
 
     private static NodeCondition supporting(int id, int level, String waiting) {
-        return new NodeCondition(id, 1, true, 0, List.of(), true, level, List.of(waiting), 0);
+        return new NodeCondition(
+                id, 1, true, 0, List.of(), true, level, List.of(waiting), 0, List.of());
     }
 
     @Test
@@ -220,11 +221,15 @@ final class VerdictTest {
                 """
         {"id":2,"metadata_leader":1,"has_lease":true,"lagging_segments":4,\
         "faults":[{"code":"disk_full","count":3,"topic":"t","detail":"d"}],\
-        "feature_level":9,"waiting_for_upgrade":["w"],"set_aside_segments":5}""";
+        "feature_level":9,"waiting_for_upgrade":["w"],"set_aside_segments":5,"warnings":["near"]}""";
         var faults = List.of(new HealthReason(HealthCode.DISK_FULL, 2, 3, "t", "d"));
-        var condition = new NodeCondition(2, 1, true, 4, faults, true, 9, List.of("w"), 5);
+        var condition =
+                new NodeCondition(2, 1, true, 4, faults, true, 9, List.of("w"), 5, List.of("near"));
 
         assertThat(condition.toJson()).isEqualTo(json);
         assertThat(NodeCondition.fromJson(new JsonObject(json))).isEqualTo(condition);
+        var ofEarlierRelease = new JsonObject(json);
+        ofEarlierRelease.remove("warnings");
+        assertThat(NodeCondition.fromJson(ofEarlierRelease).warnings()).isEmpty();
     }
 }

@@ -75,6 +75,10 @@ final class Coordinators implements AutoCloseable {
     private volatile boolean isClosed;
 
     private final Map<StoredOffsets, Shard> shards = new LinkedHashMap<>();
+
+    /** The memory of each shard, for other threads. */
+    private volatile List<ShardMemory> memories = List.of();
+
     private MetadataService.@Nullable Subscription changes;
     private @Nullable TopicImage image;
 
@@ -234,6 +238,7 @@ final class Coordinators implements AutoCloseable {
         if (shard == null) {
             shard = Shard.load(stored, image(), thread, scheduler, clock, settings);
             shards.put(stored, shard);
+            publishMemories();
             stored.log().ended().thenRunAsync(() -> unload(stored), thread);
         }
         shard.followMarkers();
@@ -243,7 +248,17 @@ final class Coordinators implements AutoCloseable {
     private void unload(StoredOffsets stored) {
         if (!isClosed) {
             Optional.ofNullable(shards.remove(stored)).ifPresent(Shard::unload);
+            publishMemories();
         }
+    }
+
+    private void publishMemories() {
+        memories = shards.values().stream().map(Shard::memory).toList();
+    }
+
+    /** The share of its memory that the fullest shard uses. */
+    double usedRatio() {
+        return memories.stream().mapToDouble(ShardMemory::usedRatio).max().orElse(0);
     }
 
     private TopicImage image() {

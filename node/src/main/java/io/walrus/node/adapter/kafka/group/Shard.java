@@ -117,6 +117,7 @@ final class Shard {
         }
         shard.tasks.onResult(shard::afterTask);
         shard.kafka.onLoaded(image);
+        shard.memory.measure();
         return shard;
     }
 
@@ -255,6 +256,7 @@ final class Shard {
             CompletionStage<Void> stored, CoordinatorResult<T, CoordinatorRecord> result) {
         return stored.handleAsync(
                 (done, failure) -> {
+                    memory.measure();
                     if (offsets.log().isBroken()) {
                         unload();
                     }

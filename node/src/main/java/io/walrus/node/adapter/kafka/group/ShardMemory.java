@@ -15,7 +15,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 /**
  * Limits the heap that the groups of one shard use. At the limit, new members and offsets are
  * refused, while existing members may continue up to twice the limit. Only the coordinator's thread
- * may call.
+ * may call, except for {@link #usedRatio}.
  */
 final class ShardMemory {
 
@@ -37,6 +37,11 @@ final class ShardMemory {
     private long reservedBytes;
     private long sweptNanos;
     private long warnedNanos;
+    private volatile long measuredBytes;
+    private volatile Refused refused;
+
+    /** The latest request for which there was no room. */
+    private record Refused(long bytes, long nanos) {}
 
     ShardMemory(
             long bytesMax,
@@ -49,6 +54,19 @@ final class ShardMemory {
         this.clockNanos = clockNanos;
         this.sweptNanos = clockNanos.getAsLong() - SWEEP_NANOS;
         this.warnedNanos = clockNanos.getAsLong() - WARNING_NANOS;
+        this.refused = new Refused(0, warnedNanos);
+    }
+
+    /** Updates {@link #usedRatio} after a change of the groups. */
+    void measure() {
+        measuredBytes = usedBytes();
+    }
+
+    /** A refused request counts for a minute, since the groups never quite fill the limit. */
+    double usedRatio() {
+        Refused latest = refused;
+        boolean isRecent = clockNanos.getAsLong() - latest.nanos() < WARNING_NANOS;
+        return (double) (measuredBytes + (isRecent ? latest.bytes() : 0)) / bytesMax;
     }
 
     /** Returns whether a request may add this many bytes. */
@@ -62,6 +80,8 @@ final class ShardMemory {
         if (usedBytes() + bytes <= limit) {
             return true;
         }
+        measure();
+        refused = new Refused(bytes, now);
         if (now - warnedNanos >= WARNING_NANOS) {
             warnedNanos = now;
             LOG.log(System.Logger.Level.WARNING, refusal());

@@ -164,6 +164,20 @@ final class OffsetApisTest {
     }
 
     @Test
+    void offsetsExpireAlthoughTheCoordinatorChangesEveryFewMinutes() {
+        broker.commit("orders", 0, 5);
+        broker.pass(TimeUnit.DAYS.toMillis(7) - TimeUnit.MINUTES.toMillis(1));
+        assertThat(broker.fetch("orders")).isEqualTo(5L);
+
+        for (int term = 0; term < 5; term++) {
+            broker.move();
+            broker.pass(TimeUnit.MINUTES.toMillis(3));
+        }
+
+        assertThat(broker.fetch("orders")).isEqualTo(-1L);
+    }
+
+    @Test
     void coordinatorWhoseClockIsAheadKeepsYoungOffsets() {
         broker.commit("orders", 0, 5);
         broker.clock.confirmBy(() -> false);
@@ -206,8 +220,10 @@ final class OffsetApisTest {
 
         assertThat(broker.commit("payments", accepted, 1))
                 .isEqualTo(Errors.INVALID_COMMIT_OFFSET_SIZE);
+        assertThat(broker.coordinators.usedRatio()).isGreaterThan(1);
         assertThat(broker.commit("payments", 0, 2)).isEqualTo(Errors.NONE);
         assertThat(deleteGroup()).isEqualTo(Errors.NONE);
+        assertThat(broker.coordinators.usedRatio()).isLessThan(0.1);
         assertThat(broker.commit("payments", accepted, 1)).isEqualTo(Errors.NONE);
     }
 
