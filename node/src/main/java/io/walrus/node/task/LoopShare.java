@@ -1,50 +1,58 @@
 package io.walrus.node.task;
 
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Makes one connection take turns with the others on its event loop. After its requests have used a
- * few milliseconds, it starts no more until the loop has read its sockets. Event loop only.
+ * Makes one connection take turns with the others on its event loop. Its tasks run at once, until
+ * they have used a few milliseconds. Further ones then wait, in order, until the loop has read its
+ * sockets. The connection limits their number. Event loop only.
  */
-public final class LoopShare {
+public final class LoopShare implements Executor {
 
     static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final LongSupplier clockNanos;
     private final Executor afterReads;
-    private final Runnable resume;
+    private final Queue<Runnable> waiting = new ArrayDeque<>();
     private long usedNanos;
+    private boolean isBusy;
 
-    /**
-     * @param afterReads runs a task on the event loop, once that has polled its sockets again
-     * @param resume starts the requests that have waited for the next turn
-     */
-    public LoopShare(LongSupplier clockNanos, Executor afterReads, Runnable resume) {
+    /** Takes an executor that runs a task on the event loop, after its next poll of the sockets. */
+    public LoopShare(LongSupplier clockNanos, Executor afterReads) {
         this.clockNanos = clockNanos;
         this.afterReads = afterReads;
-        this.resume = resume;
     }
 
-    /** Whether the connection may start another request now. */
-    public boolean hasTurn() {
-        return usedNanos < TURN_NANOS;
+    @Override
+    public void execute(Runnable task) {
+        waiting.add(task);
+        if (!isBusy) {
+            runWaiting();
+        }
     }
 
-    /** Runs work of the connection, and counts its time. */
-    public void run(Runnable work) {
-        long startNanos = clockNanos.getAsLong();
-        work.run();
-        boolean hadTurn = hasTurn();
-        usedNanos += clockNanos.getAsLong() - startNanos;
-        if (hadTurn && !hasTurn()) {
-            afterReads.execute(this::beginTurn);
+    private void runWaiting() {
+        isBusy = true;
+        try {
+            while (usedNanos < TURN_NANOS && !waiting.isEmpty()) {
+                long startNanos = clockNanos.getAsLong();
+                waiting.remove().run();
+                usedNanos += clockNanos.getAsLong() - startNanos;
+            }
+        } finally {
+            isBusy = !waiting.isEmpty();
+            if (isBusy) {
+                afterReads.execute(this::beginTurn);
+            }
         }
     }
 
     private void beginTurn() {
         usedNanos = 0;
-        resume.run();
+        runWaiting();
     }
 }

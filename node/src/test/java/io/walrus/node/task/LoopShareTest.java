@@ -1,45 +1,64 @@
 package io.walrus.node.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
 class LoopShareTest {
     private final Queue<Runnable> afterReads = new ArrayDeque<>();
+    private final List<Integer> done = new ArrayList<>();
     private long nanos;
-    private int resumptions;
-    private final LoopShare share =
-            new LoopShare(() -> nanos, afterReads::add, () -> resumptions++);
+    private final LoopShare share = new LoopShare(() -> nanos, afterReads::add);
 
-    @Test
-    void shortRequestsAddUpToTheEndOfATurn() {
-        share.run(() -> nanos += LoopShare.TURN_NANOS / 2);
-        assertThat(share.hasTurn()).isTrue();
-        share.run(() -> nanos += LoopShare.TURN_NANOS / 2);
-        assertThat(share.hasTurn()).isFalse();
-        assertThat(resumptions).isZero();
-
-        afterReads.remove().run();
-
-        assertThat(share.hasTurn()).isTrue();
-        assertThat(resumptions).isOne();
+    private void submit(int id, long costNanos) {
+        share.execute(
+                () -> {
+                    nanos += costNanos;
+                    done.add(id);
+                });
     }
 
     @Test
-    void timeBetweenRequestsDoesNotCount() {
-        share.run(() -> nanos++);
-        nanos += 10 * LoopShare.TURN_NANOS;
-        share.run(() -> nanos++);
+    void tasksBeyondATurnWaitInOrderForTheNextPoll() {
+        for (int id = 1; id <= 5; id++) {
+            submit(id, LoopShare.TURN_NANOS / 2);
+        }
+        assertThat(done).containsExactly(1, 2);
+        assertThat(afterReads).hasSize(1);
 
+        afterReads.remove().run();
+        assertThat(done).containsExactly(1, 2, 3, 4);
+
+        afterReads.remove().run();
+        assertThat(done).containsExactly(1, 2, 3, 4, 5);
         assertThat(afterReads).isEmpty();
     }
 
     @Test
-    void nestedRequestsAskForOneTurn() {
-        share.run(() -> share.run(() -> nanos += LoopShare.TURN_NANOS));
+    void timeBetweenTasksDoesNotCount() {
+        submit(1, 1);
+        nanos += 10 * LoopShare.TURN_NANOS;
+        submit(2, 1);
 
-        assertThat(afterReads).hasSize(1);
+        assertThat(done).containsExactly(1, 2);
+    }
+
+    @Test
+    void failingTaskDoesNotStrandTheOthers() {
+        Runnable failing =
+                () -> {
+                    submit(1, 1);
+                    throw new IllegalStateException();
+                };
+
+        assertThatIllegalStateException().isThrownBy(() -> share.execute(failing));
+        afterReads.remove().run();
+
+        assertThat(done).containsExactly(1);
     }
 }

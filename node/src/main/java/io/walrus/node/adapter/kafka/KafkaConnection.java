@@ -104,6 +104,7 @@ final class KafkaConnection implements FrameReader.Owner {
         this.socket = socket;
         this.eventLoop = eventLoop;
         this.shared = shared;
+        this.share = new LoopShare(shared.clock()::nanoTime, socket::runAfterReads);
         this.options = shared.options();
         this.replies = memory.newReservation(shared.memory().budget(NodeMemory.Use.REPLIES));
         InetSocketAddress address = socket.remoteAddress();
@@ -112,8 +113,6 @@ final class KafkaConnection implements FrameReader.Owner {
         var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
         this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
         var client = new RequestRunner.Client(address, socket.usesTls(), () -> isOpen);
-        this.share =
-                new LoopShare(shared.clock()::nanoTime, socket::runAfterReads, this::scheduleTurn);
         this.reconnect = new ProducerReconnect(shared.clock());
         this.runner =
                 new RequestRunner(
@@ -178,12 +177,13 @@ final class KafkaConnection implements FrameReader.Owner {
     }
 
     private void runBeforeTurn(Runnable task) {
+        Runnable both =
+                () -> {
+                    task.run();
+                    turn();
+                };
         try {
-            eventLoop.execute(
-                    () -> {
-                        task.run();
-                        turn();
-                    });
+            eventLoop.execute(() -> share.execute(both));
         } catch (RejectedExecutionException stopped) {
             // Vert.x has been closed, and the connection with it.
             isOpen = false;
@@ -192,8 +192,8 @@ final class KafkaConnection implements FrameReader.Owner {
 
     private void turn() {
         sendReady();
-        while (!waiting.isEmpty() && share.hasTurn() && mayStart(waiting.element())) {
-            share.run(() -> start(waiting.remove()));
+        while (!waiting.isEmpty() && mayStart(waiting.element())) {
+            start(waiting.remove());
         }
         sendReady();
         applyPressure();

@@ -19,7 +19,6 @@ import io.walrus.protocol.Verb;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -52,7 +51,6 @@ final class ClientSession {
     private final NetSocket socket;
     private final NettyChannel channel;
     private final Context context;
-    private final LoopShare share;
     private final RequestIntake intake;
     private final Reservation replies;
 
@@ -119,14 +117,11 @@ final class ClientSession {
             NodeMemory memory,
             ConnectionCounts counts,
             Runnable whenActive,
-            LongSupplier clockNanos) {
+            long nowNanos) {
         this.whenActive = whenActive;
         this.socket = socket;
         this.channel = new NettyChannel(socket);
         this.context = context;
-        this.share =
-                new LoopShare(
-                        clockNanos, channel::runAfterReads, () -> context.runOnContext(flushLater));
         this.intake =
                 new RequestIntake(
                         options.frameBytesMax(),
@@ -140,18 +135,23 @@ final class ClientSession {
         this.counts = counts;
         this.dispatcher = dispatcher;
         this.options = options;
-        this.lastRequestNanos = clockNanos.getAsLong();
-        this.progressNanos = lastRequestNanos;
+        this.lastRequestNanos = nowNanos;
+        this.progressNanos = nowNanos;
         // A connection that waits for memory keeps its last read, so only a few get large ones.
         if (counts.open()
                 <= memory.budget(NodeMemory.Use.UNPARSED).limitBytes() / 4 / LARGE_READ_BYTES) {
             channel.allowReadsOf(LARGE_READ_BYTES);
         }
+        dispatcher.startReadsWith(new LoopShare(System::nanoTime, this::runAfterReads));
         dispatcher.whenPeer(
                 () -> {
                     isPeer = true;
                     intake.servePeer(PeerOptions.frameBytesMax(options.frameBytesMax()));
                 });
+    }
+
+    private void runAfterReads(Runnable task) {
+        channel.runAfterReads(() -> context.runOnContext(ignored -> task.run()));
     }
 
     void onRead(Buffer read, long nowNanos) {
@@ -217,18 +217,10 @@ final class ClientSession {
             runningGroup = batch.group;
             hasShortReplies = batch.hasShortReplies();
             running++;
-            if (RequestBatch.isPipelined(batch.group)) {
-                start(batch);
-            } else {
-                share.run(() -> start(batch));
+            dispatcher.start(batch, (index, reply) -> settle(batch, index, reply), afterSettling);
+            if (batch.isSettled()) {
+                flushIfLarge();
             }
-        }
-    }
-
-    private void start(RequestBatch batch) {
-        dispatcher.start(batch, (index, reply) -> settle(batch, index, reply), afterSettling);
-        if (batch.isSettled()) {
-            flushIfLarge();
         }
     }
 
@@ -259,7 +251,7 @@ final class ClientSession {
     private boolean mayStart(RequestBatch batch) {
         if (running == 0) {
             return RequestBatch.isPipelined(batch.group)
-                    || share.hasTurn() && !socket.writeQueueFull() && hasReplyMemory(batch);
+                    || !socket.writeQueueFull() && hasReplyMemory(batch);
         }
         return RequestBatch.isPipelined(batch.group) && runningGroup == batch.group;
     }

@@ -168,7 +168,7 @@ public final class ProtocolVerticle extends VerticleBase {
                         services.memory(),
                         counts,
                         this::checkSoon,
-                        clockNanos);
+                        clockNanos.getAsLong());
         sessions.add(session);
         checkSoon();
         socket.handler(read -> session.onRead(read, clockNanos.getAsLong()));

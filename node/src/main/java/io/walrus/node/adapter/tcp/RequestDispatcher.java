@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -54,6 +55,7 @@ final class RequestDispatcher {
     private final boolean ownsBuffers;
     private final AppendIntake appends;
     private Runnable whenPeer = () -> {};
+    private Executor reads = Runnable::run;
 
     /** The connection introduced itself as another node's; touched on the event loop only. */
     private boolean isPeer;
@@ -93,6 +95,11 @@ final class RequestDispatcher {
      */
     void whenPeer(Runnable callback) {
         whenPeer = callback;
+    }
+
+    /** Sets what starts the read-only requests, some of which take long on the event loop. */
+    void startReadsWith(Executor executor) {
+        reads = executor;
     }
 
     /** Whether the connection has a valid token, or needs none. */
@@ -230,20 +237,23 @@ final class RequestDispatcher {
             return;
         }
         if (batch.group == Verb.Group.WORK && requests.size() > 1) {
-            WriteCork.around(() -> askAll(requests, isWanted, settle, afterwards));
+            WriteCork.around(() -> askAll(requests, Runnable::run, isWanted, settle, afterwards));
         } else {
-            askAll(requests, isWanted, settle, afterwards);
+            Executor starter = batch.group == Verb.Group.READ_ONLY ? reads : Runnable::run;
+            askAll(requests, starter, isWanted, settle, afterwards);
         }
     }
 
     private void askAll(
             List<Request> requests,
+            Executor starter,
             Predicate<Command> isWanted,
             Settle settle,
             Runnable afterwards) {
         for (int i = 0; i < requests.size(); i++) {
             int index = i;
-            ask(requests.get(i), isWanted, reply -> deliver(index, reply, settle, afterwards));
+            Consumer<Reply> answer = reply -> deliver(index, reply, settle, afterwards);
+            starter.execute(() -> ask(requests.get(index), isWanted, answer));
         }
     }
 
