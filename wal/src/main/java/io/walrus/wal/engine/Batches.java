@@ -50,6 +50,7 @@ public final class Batches {
         return of(payloads, appendedAt.toEpochMilli(), FrameFormat.LARGE_COUNT_MAX);
     }
 
+    @SuppressWarnings("ReferenceEquality") // Comparing the contents would cost more than it saves.
     private FrameBody.Batch of(List<ByteBuffer> payloads, long timestampMillis, int countMax) {
         ByteBuffer[] own = payloads.toArray(new ByteBuffer[0]);
         if (own.length < 1 || own.length > countMax) {
