@@ -11,6 +11,8 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -203,10 +205,16 @@ public class TailCommandTest extends CliAtServer {
     }
 
     @Test
-    void aServerThatIsNotThereIsToldAtOnceEvenWhenFollowing() {
-        server.close();
+    void aServerThatIsNotThereIsToldAtOnceEvenWhenFollowing() throws IOException {
+        // The port stays bound, or the server of another test could take it while tail retries.
+        try (var notListening = new Socket()) {
+            notListening.bind(new InetSocketAddress("127.0.0.1", 0));
+            String address = "127.0.0.1:" + notListening.getLocalPort();
 
-        assertThat(run("tail", "t", "--follow", "--from", "1:0").exitCode()).isEqualTo(3);
+            CliRun run = CliRun.of("tail", "t", "--follow", "--from", "1:0", "--addr", address);
+
+            assertThat(run.exitCode()).as(run.err()).isEqualTo(3);
+        }
     }
 
     @ParameterizedTest
