@@ -18,9 +18,9 @@ import java.util.zip.CRC32C;
  * an earlier use left. The crc covers bytes 0 to 88.
  *
  * <p>When there is no journal, a tail file serves as a busy file's write buffer. It is
- * memory-mapped and synced only on a full disk, so it usually survives a process crash but not a
- * power cut. When the log is next opened, the frames are written to their topic file and the tail
- * file is removed. Recovery accepts any size.
+ * memory-mapped, so it survives a process crash, but it is synced only on a full disk. When the log
+ * is next opened, the frames are written to their topic file and the tail file is removed. Recovery
+ * accepts any size.
  *
  * @param file the header of the frames' file
  * @param position place of the first of them in it
