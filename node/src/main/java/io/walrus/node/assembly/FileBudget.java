@@ -1,9 +1,7 @@
 package io.walrus.node.assembly;
 
-import com.sun.management.UnixOperatingSystemMXBean;
+import io.walrus.node.observe.status.OpenFiles;
 import io.walrus.wal.WalOptions;
-import java.lang.management.ManagementFactory;
-import java.util.function.ToLongFunction;
 
 /**
  * Divides the process's limit on open files between the log and the client connections, so that
@@ -19,12 +17,9 @@ record FileBudget(int logFiles, int connections) {
 
     private static final int SHARE_MIN = 16;
 
-    /** It is 0 if the system does not say. */
-    private static final long LIMIT = readLimit();
-
     /** The budget of this process, given the option {@code connectionsMax}. */
     static FileBudget of(int connectionsMax) {
-        return of(LIMIT > 0 ? LIMIT : Long.MAX_VALUE / 2, connectionsMax);
+        return of(OpenFiles.limit(), connectionsMax);
     }
 
     /** The log gets what the connections leave, but at least an eighth. */
@@ -35,32 +30,5 @@ record FileBudget(int logFiles, int connections) {
         int log = (int) Math.max(SHARE_MIN, Math.min(WalOptions.OPEN_FILES_MAX_DEFAULT, wanted));
         long sockets = Math.max(SHARE_MIN, spare - log - Math.max(LOG_EXCESS_MIN, log / 2));
         return new FileBudget(log, (int) Math.min(connectionsMax, sockets));
-    }
-
-    /** The share of its limit that the process has open, or 0 if the system does not say. */
-    static double usedRatio() {
-        if (LIMIT <= 0) {
-            return 0;
-        }
-        try {
-            return (double) ask(UnixOperatingSystemMXBean::getOpenFileDescriptorCount) / LIMIT;
-        } catch (InternalError noFileLeft) {
-            // Java counts the files by opening a directory.
-            return 1;
-        }
-    }
-
-    private static long readLimit() {
-        // The runtime image of an embedding application may lack this module.
-        return ModuleLayer.boot().findModule("jdk.management").isPresent()
-                ? ask(UnixOperatingSystemMXBean::getMaxFileDescriptorCount)
-                : 0;
-    }
-
-    private static long ask(ToLongFunction<UnixOperatingSystemMXBean> count) {
-        return ManagementFactory.getOperatingSystemMXBean()
-                        instanceof UnixOperatingSystemMXBean unix
-                ? count.applyAsLong(unix)
-                : 0;
     }
 }

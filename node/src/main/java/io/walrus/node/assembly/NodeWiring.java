@@ -24,6 +24,7 @@ import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.observe.health.DiskForecast;
 import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.observe.status.ConnectionCounts;
+import io.walrus.node.observe.status.OpenFiles;
 import io.walrus.node.observe.status.ReplicaSentence;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.routing.RoutingOptions;
@@ -500,7 +501,7 @@ public final class NodeWiring {
         Limits limits = plane().limits();
         double connectionsMax = PartOptions.protocol(options).connectionsMax();
         limits.watch(Limit.CONNECTIONS, () -> clientConnections.open() / connectionsMax);
-        limits.watch(Limit.OPEN_FILES, FileBudget::usedRatio);
+        limits.watch(Limit.OPEN_FILES, OpenFiles::usedRatio);
         console.serving(plane(), scheduler);
         ReplicaSentence.adviceFor(metadata.view())
                 .ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));

@@ -26,6 +26,11 @@ class FileBudgetTest {
     }
 
     @Test
+    void withoutALimitNothingIsLowered() {
+        assertThat(FileBudget.of(Long.MAX_VALUE, 10_000)).isEqualTo(new FileBudget(4_096, 10_000));
+    }
+
+    @Test
     void tinyLimitStillAllowsALog() {
         assertThat(FileBudget.of(256, 10_000)).isEqualTo(new FileBudget(16, 16));
     }

@@ -1,7 +1,7 @@
 package io.walrus.node.command.doctor;
 
 import com.sun.management.OperatingSystemMXBean;
-import com.sun.management.UnixOperatingSystemMXBean;
+import io.walrus.node.observe.status.OpenFiles;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 
@@ -20,10 +20,6 @@ final class MachineCheck {
         Runtime java = Runtime.getRuntime();
         OperatingSystemMXBean system =
                 ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        long filesMax =
-                system instanceof UnixOperatingSystemMXBean unix
-                        ? unix.getMaxFileDescriptorCount()
-                        : Long.MAX_VALUE;
         return List.of(
                 Finding.ok(
                         "java",
@@ -33,7 +29,7 @@ final class MachineCheck {
                                         System.getProperty("java.vendor"),
                                         java.availableProcessors())),
                 memory(java.maxMemory() / MIB, system.getTotalMemorySize() / MIB),
-                openFiles(filesMax));
+                openFiles(OpenFiles.limit()));
     }
 
     static Finding memory(long heapMib, long machineMib) {
