@@ -14,7 +14,8 @@ enum BlockCodec {
     DEFLATE(1, 1, BatchCodec.NONE),
     ZSTD(2, 1, BatchCodec.ZSTD),
     BATCH_GZIP(3, 2, BatchCodec.GZIP),
-    BATCH_ZSTD(4, 2, BatchCodec.ZSTD);
+    BATCH_ZSTD(4, 2, BatchCodec.ZSTD),
+    BATCH_PLAIN(5, 2, BatchCodec.NONE);
 
     final byte id;
     final int format;
@@ -32,7 +33,7 @@ enum BlockCodec {
                 return codec;
             }
         }
-        throw StoredBlock.damaged("expected a codec from 1 to 4, found " + id);
+        throw StoredBlock.damaged("expected a codec from 1 to 5, found " + id);
     }
 
     static WalException zstdMissing(Object what) {
@@ -49,7 +50,10 @@ enum BlockCodec {
         }
     }
 
-    BlockCodec inFormat2() {
+    BlockCodec inFormat2(boolean compresses) {
+        if (!compresses) {
+            return BATCH_PLAIN;
+        }
         return batchCodec == BatchCodec.ZSTD ? BATCH_ZSTD : BATCH_GZIP;
     }
 

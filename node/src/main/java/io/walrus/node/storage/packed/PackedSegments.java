@@ -192,8 +192,19 @@ public final class PackedSegments {
      * @throws SegmentStateException if the segment is already packed here
      */
     public PackedWriter writer(StoredSegment segment, long count) {
+        return writer(segment, count, true);
+    }
+
+    /**
+     * Like the method above.
+     *
+     * @param compresses false leaves the blocks uncompressed. Format 1 ignores it
+     */
+    public PackedWriter writer(StoredSegment segment, long count, boolean compresses) {
         BlockCodec written =
-                featureLevel.getAsInt() >= FeatureLevel.SAFEGUARDS ? codec.inFormat2() : codec;
+                featureLevel.getAsInt() >= FeatureLevel.SAFEGUARDS
+                        ? codec.inFormat2(compresses)
+                        : codec;
         var writer =
                 new PackedWriter(
                         this, wal, segment, count, written, blockBytes, new TimeSlice(scheduler));

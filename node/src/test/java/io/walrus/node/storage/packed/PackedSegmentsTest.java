@@ -107,6 +107,23 @@ final class PackedSegmentsTest {
     }
 
     @Test
+    void uncompressedBlocksAreCopiedAndReadLikeOthers() {
+        assumeTrue(format == 2);
+        SegmentStore source = open("a", ZSTD);
+        PackedWriter writer = source.packed().writer(COMPACTED, COUNT, false);
+        sparse().forEach(one -> writer.add(one.offset(), one.timestampMillis(), one.payload()));
+        writer.finish();
+        List<Buffer> blocks = get(source.packed().blocks(COMPACTED, 0, 1 << 20, false));
+        SegmentStore target = open("b", DEFLATE);
+        get(target.packed().appendBlocks(COMPACTED, 0, blocks));
+        get(target.packed().finishCopy(COMPACTED));
+
+        assertThat(blocks).anyMatch(block -> block.toString().matches("(?s).*(value ...){4}.*"));
+        assertThat(readAll(reopen(target, "b", DEFLATE), COMPACTED, 0, offset -> {}))
+                .isEqualTo(sparse());
+    }
+
+    @Test
     void segmentWithoutSurvivorsIsOneHole() {
         SegmentStore store = open("a", ZSTD);
         assertThat(write(store, List.of())).isEqualTo(new SegmentSize(COUNT, 0, 0, 0));
