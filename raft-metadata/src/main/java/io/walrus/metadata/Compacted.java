@@ -14,8 +14,11 @@ import java.util.List;
  * @param records the number of remaining entries, including the tombstones
  * @param tombstones the number of remaining records without a value
  * @param parts the original segments that still have places, in order; the first starts at 0
+ * @param isMergeOnly whether the segments were merged without compaction, so that every committed
+ *     record and every part remains. It requires {@link FeatureLevel#SAFEGUARDS}
  */
-public record Compacted(long generation, long records, long tombstones, List<Part> parts) {
+public record Compacted(
+        long generation, long records, long tombstones, List<Part> parts, boolean isMergeOnly) {
 
     /** A part does not grow beyond this many offsets, because groups store them in few bits. */
     static final long PART_OFFSETS_MAX = Integer.MAX_VALUE;
@@ -36,12 +39,17 @@ public record Compacted(long generation, long records, long tombstones, List<Par
     }
 
     public Compacted {
-        parts = List.copyOf(parts);
+        parts = isMergeOnly ? ConsecutiveParts.copyOf(parts) : List.copyOf(parts);
         if (generation < 1 || tombstones < 0 || records < tombstones || !isAscending(parts)) {
             throw new IllegalArgumentException(
                     "a compacted segment must have a generation >= 1, no more tombstones than records, and ascending parts from offset 0, got generation %d, %d tombstones, %d records and %s"
                             .formatted(generation, tombstones, records, parts));
         }
+    }
+
+    /** Describes a segment from which compaction may have removed records. */
+    public Compacted(long generation, long records, long tombstones, List<Part> parts) {
+        this(generation, records, tombstones, parts, false);
     }
 
     /**

@@ -29,9 +29,9 @@ public sealed interface CompactionCommand extends MetadataCommand.OfSegments {
     }
 
     /**
-     * Begins a pass, and fences all earlier ones. The command is refused unless compaction is
-     * enabled and the generation is the next one. Only a proposer that sees its own proposal
-     * applied may write that generation.
+     * Begins a pass, and fences all earlier ones. The command is refused unless the generation is
+     * the next one. Below {@link FeatureLevel#SAFEGUARDS}, compaction must also be enabled. Only a
+     * proposer that sees its own proposal applied may write that generation.
      */
     record BeginCompaction(String topic, long topicId, long generation)
             implements CompactionCommand {
@@ -74,6 +74,11 @@ public sealed interface CompactionCommand extends MetadataCommand.OfSegments {
         @Override
         public long generation() {
             return compacted.generation();
+        }
+
+        @Override
+        public int featureLevel() {
+            return compacted.isMergeOnly() ? FeatureLevel.SAFEGUARDS : FeatureLevel.RECOVERY;
         }
     }
 

@@ -26,7 +26,9 @@ final class CompactionCommands {
         if (command instanceof EndCompaction end) {
             return end(state, topic, passes, end);
         }
-        if (topic.isInternal() || !TopicSettings.isCompactionEnabled(topic.settings())) {
+        if (topic.isInternal()
+                || !(TopicSettings.isCompactionEnabled(topic.settings())
+                        || isPartOfMerge(state, command))) {
             return Commands.refused(
                     state, RefusalCode.WRONG_STATE, "a topic with compaction", topic.name());
         }
@@ -38,6 +40,14 @@ final class CompactionCommands {
         return command instanceof BeginCompaction
                 ? begin(state, topic, passes, command.generation())
                 : publish(state, topic, passes, (PublishCompacted) command);
+    }
+
+    /** The old segments of any topic may be merged. */
+    private static boolean isPartOfMerge(ClusterMetadata state, CompactionCommand command) {
+        return command instanceof PublishCompacted publish
+                ? publish.compacted().isMergeOnly()
+                : command instanceof BeginCompaction
+                        && state.featureLevel() >= FeatureLevel.SAFEGUARDS;
     }
 
     private static Transition begin(
@@ -73,14 +83,19 @@ final class CompactionCommands {
         Optional<Transition> refusal =
                 checkInputs(state, inputs, command)
                         .or(() -> checkOutput(state, inputs, command.compacted()))
+                        .or(() -> checkMerge(state, topic, inputs, command.compacted()))
                         .or(() -> checkHolders(state, topic, command.holders()));
         if (refusal.isPresent()) {
             return refusal.get();
         }
         boolean mayDropTombstones =
-                inputs.stream()
-                        .filter(input -> input.baseOffset().orElseThrow() < passes.cleanedOffset())
-                        .anyMatch(CompactionCommands::mayHaveTombstones);
+                !command.compacted().isMergeOnly()
+                        && inputs.stream()
+                                .filter(
+                                        input ->
+                                                input.baseOffset().orElseThrow()
+                                                        < passes.cleanedOffset())
+                                .anyMatch(CompactionCommands::mayHaveTombstones);
         var segments = new ArrayList<SegmentMetadata>();
         for (SegmentMetadata segment : topic.segments()) {
             if (segment.number() < number) {
@@ -120,6 +135,33 @@ final class CompactionCommands {
                         state,
                         RefusalCode.WRONG_COUNT,
                         "at most " + records + " records, in the parts of the inputs",
+                        output.records() + " records in " + output.parts().size());
+    }
+
+    /** A merge may drop only markers and aborted records. */
+    private static Optional<Transition> checkMerge(
+            ClusterMetadata state,
+            TopicMetadata topic,
+            List<SegmentMetadata> inputs,
+            Compacted output) {
+        if (!output.isMergeOnly()) {
+            return Optional.empty();
+        }
+        long records =
+                inputs.stream()
+                        .filter(input -> input.generation() > 0 || topic.transactions().isEmpty())
+                        .mapToLong(SegmentMetadata::records)
+                        .sum();
+        boolean keepsAll =
+                output.records() >= records
+                        && inputs.stream().noneMatch(SegmentMetadata::isCleaned)
+                        && output.parts().equals(Compacted.allPartsOf(inputs));
+        return keepsAll
+                ? Optional.empty()
+                : Commands.refusal(
+                        state,
+                        RefusalCode.WRONG_COUNT,
+                        "at least " + records + " records, in all parts of uncompacted inputs",
                         output.records() + " records in " + output.parts().size());
     }
 

@@ -108,7 +108,8 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
 
         @Override
         public int featureLevel() {
-            if (partition.removedHoles() > 0) {
+            if (partition.removedHoles() > 0
+                    || partition.segments().stream().anyMatch(SegmentMetadata::isMergeOnly)) {
                 return FeatureLevel.SAFEGUARDS;
             }
             return partition.compaction().isEmpty()

@@ -34,7 +34,7 @@ public final class PartLimit {
     public static boolean mayHaveChanged(TopicMetadata topic, CursorPosition place) {
         return topic.lastSegment().number() > PARTS_MAX
                 && topic.partFrom(place.segment())
-                        .flatMap(part -> part.segment().compacted())
+                        .filter(part -> part.segment().isCleaned())
                         .isPresent();
     }
 

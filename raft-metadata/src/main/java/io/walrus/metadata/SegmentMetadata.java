@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The metadata of one segment.
@@ -243,6 +244,33 @@ public record SegmentMetadata(
      */
     public long records() {
         return compacted.isPresent() ? compacted.get().records() : count.orElse(0);
+    }
+
+    /** Returns whether the segment consists of old ones that were merged without compaction. */
+    public boolean isMergeOnly() {
+        return compacted.isPresent() && compacted.get().isMergeOnly();
+    }
+
+    /** Returns whether compaction may have removed records or changed places. */
+    public boolean isCleaned() {
+        return compacted.isPresent() && !compacted.get().isMergeOnly();
+    }
+
+    /** Returns each part as a segment of its own, with this one's epoch and replicas. */
+    Stream<SegmentMetadata> split() {
+        return IntStream.range(0, parts().size()).mapToObj(this::partAsSegment);
+    }
+
+    private SegmentMetadata partAsSegment(int index) {
+        Compacted.Part part = parts().get(index);
+        return edited(
+                draft -> {
+                    draft.number = part.number();
+                    draft.baseOffset = OptionalLong.of(baseOffset.orElseThrow() + part.start());
+                    draft.count = OptionalLong.of(endOfPart(index) - part.start());
+                    draft.size = Optional.empty();
+                    draft.compacted = Optional.empty();
+                });
     }
 
     /** Returns the segment's parts. One that is not compacted is its own only part. */

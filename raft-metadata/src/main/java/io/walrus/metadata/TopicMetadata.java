@@ -9,6 +9,8 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The metadata of one partition of a topic. All partitions of a topic have the same read rule,
@@ -317,7 +319,42 @@ public record TopicMetadata(
 
     /** Returns whether compaction is enabled, or has run before. */
     public boolean mayBeCompacted() {
-        return compaction.isPresent() || TopicSettings.isCompactionEnabled(settings);
+        return TopicSettings.isCompactionEnabled(settings) || wasCompacted();
+    }
+
+    /** Returns whether compaction has run, and not only merged old segments. */
+    public boolean wasCompacted() {
+        if (compaction.isEmpty()) {
+            return false;
+        }
+        // Every read asks this, so it allocates nothing.
+        for (int at = 0; at < segments.size(); at++) {
+            if (segments.get(at).isCleaned()) {
+                return true;
+            }
+        }
+        return compaction.get().cleanedOffset() > 0;
+    }
+
+    /**
+     * Returns this topic as clients know it, with the original segments in place of the selected
+     * {@linkplain SegmentMetadata#isMergeOnly merged} ones. The result is only for reports, because
+     * no node stores those segments.
+     */
+    public TopicMetadata unmerged(Predicate<SegmentMetadata> isSelected) {
+        List<SegmentMetadata> originals =
+                segments.stream()
+                        .flatMap(
+                                one ->
+                                        one.isMergeOnly() && isSelected.test(one)
+                                                ? one.split()
+                                                : Stream.of(one))
+                        .toList();
+        return edited(
+                draft -> {
+                    draft.segments = originals;
+                    draft.compaction = compaction.filter(passes -> mayBeCompacted());
+                });
     }
 
     /** Returns whether a segment and all before it certainly have no open transaction. */

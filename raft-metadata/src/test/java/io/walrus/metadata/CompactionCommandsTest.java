@@ -108,6 +108,66 @@ final class CompactionCommandsTest {
                                 TOPIC, id, 1, 2 * COUNT, 5_000, List.of(new InUse(1, 2)))));
     }
 
+    @Test
+    void topicWithoutCompactionIsMergedOnlyAtItsLevelAndLosesNothing() {
+        roll(3);
+        turnCompactionOff();
+        var begin = new BeginCompaction(TOPIC, topic().id(), 1);
+        assertThat(state.apply(begin).outcome().isApplied()).isFalse();
+        applied(new MetadataCommand.UseFeatureLevel(FeatureLevel.SAFEGUARDS));
+        applied(begin);
+        List<SegmentMetadata> originals = topic().segments();
+
+        assertThat(
+                        List.of(
+                                merge(1, 3),
+                                mergeOnly(3 * COUNT - 1, 3),
+                                mergeOnly(3 * COUNT, 2),
+                                new BeginRenumbering(TOPIC, topic().id(), 1)))
+                .noneMatch(command -> state.apply(command).outcome().isApplied());
+        applied(mergeOnly(3 * COUNT, 3));
+
+        assertThat(topic().segments()).hasSize(2);
+        assertThat(topic().mayBeCompacted()).isFalse();
+        assertThat(topic().unmerged(all -> true).segments())
+                .usingRecursiveFieldByFieldElementComparatorOnFields(
+                        "number", "baseOffset", "count")
+                .isEqualTo(originals);
+    }
+
+    @Test
+    void formatOfMergedSegmentsStaysTheSame() throws IOException {
+        roll(3);
+        turnCompactionOff();
+        applied(new MetadataCommand.UseFeatureLevel(FeatureLevel.SAFEGUARDS));
+
+        GoldenCommands.assertMatch(
+                "merged-level-10.jsonl",
+                state,
+                List.of(new BeginCompaction(TOPIC, topic().id(), 1), mergeOnly(3 * COUNT, 3)));
+    }
+
+    private void turnCompactionOff() {
+        applied(
+                new PartitionCommand.ChangeSettings(
+                        TOPIC,
+                        topic().id(),
+                        new TreeMap<>(),
+                        new TreeSet<>(topic().settings().keySet())));
+    }
+
+    /** Merges the first three segments, and claims to have kept all of them. */
+    private PublishCompacted mergeOnly(long records, int parts) {
+        PublishCompacted all = merge(1, 3);
+        return new PublishCompacted(
+                TOPIC,
+                topic().id(),
+                all.inputs(),
+                all.holders(),
+                new Compacted(1, records, 0, all.compacted().parts().subList(0, parts), true),
+                all.size());
+    }
+
     private void roll(int segments) {
         for (int number = 1; number <= segments; number++) {
             applied(

@@ -65,6 +65,7 @@ public final class MetadataCodec {
             JsonMapper.builder()
                     .addModule(new Jdk8Module())
                     .addModule(fieldDefaults())
+                    .addModule(CompactedForm.module())
                     .addModule(
                             new SimpleModule("topics")
                                     .addDeserializer(TopicMetadata.class, new TopicReader()))
