@@ -1,5 +1,6 @@
 package io.walrus.bench;
 
+import io.walrus.bench.aging.AgingBench;
 import io.walrus.bench.engine.Engines;
 import io.walrus.bench.kafka.KafkaBench;
 import io.walrus.bench.machine.Machine;
@@ -60,6 +61,9 @@ public final class EngineBench {
         }
         if (args.length > 0 && args[0].equals("topics")) {
             System.exit(TopicsBench.run(args, System.out, System.err));
+        }
+        if (args.length > 0 && args[0].equals("aging")) {
+            System.exit(AgingBench.run(args, System.out, System.err));
         }
         BenchOptions options;
         try {

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** Scores as a Markdown table: what is printed can be pasted into the documentation. */
-final class Table {
+public final class Table {
     private Table() {}
 
     static String of(Row row, Scores scores, String memory) {
@@ -91,7 +91,7 @@ final class Table {
     /**
      * Whole numbers with separators from 100 on, two digits below; a dash for what was not found.
      */
-    static String number(double value) {
+    public static String number(double value) {
         if (Double.isNaN(value)) {
             return "–";
         }

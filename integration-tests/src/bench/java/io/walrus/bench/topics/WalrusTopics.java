@@ -3,7 +3,7 @@ package io.walrus.bench.topics;
 import io.vertx.core.json.JsonObject;
 import io.walrus.bench.Build;
 import io.walrus.bench.wire.Driver;
-import io.walrus.bench.wire.Peers;
+import io.walrus.bench.wire.LocalNodes;
 import io.walrus.bench.wire.Server;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -29,19 +28,13 @@ final class WalrusTopics implements TopicCluster {
     private static final Duration ARCHIVE_LIMIT = Duration.ofSeconds(90);
     private static final Set<String> RETRIED = Set.of("NO_LEADER", "BUSY", "TIMED_OUT", "UNKNOWN");
 
-    private final Build build;
-    private final String name;
     private final TopicsOptions options;
-    private final Path dir;
     private final Path cache;
-    private final int[] ports = Peers.freePortPairs(NODES);
-    private final List<Server> nodes = new CopyOnWriteArrayList<>();
+    private final LocalNodes nodes;
 
     WalrusTopics(Build build, String name, TopicsOptions options) throws IOException {
-        this.build = build;
-        this.name = name;
         this.options = options;
-        this.dir = Files.createTempDirectory(options.dir, "walrus").toAbsolutePath();
+        this.nodes = new LocalNodes(build, NODES, options.dir, options.results.resolve(name));
         // Each build gets its own cache, so that any archive in it belongs to this jar.
         Path jar = build.jar();
         this.cache =
@@ -56,10 +49,10 @@ final class WalrusTopics implements TopicCluster {
     @Override
     public void start() throws Exception {
         for (int node = 0; node < NODES; node++) {
-            nodes.add(launch(node));
+            launch(node);
         }
-        for (Server node : nodes) {
-            node.awaitReady();
+        for (int node = 0; node < NODES; node++) {
+            nodes.server(node).awaitReady();
         }
         while (ask(0, "METRICS").getJsonObject("replication", new JsonObject()).size() < NODES) {
             Thread.sleep(100);
@@ -84,39 +77,19 @@ final class WalrusTopics implements TopicCluster {
         while (System.nanoTime() - seen < Duration.ofSeconds(3).toNanos()) {
             Thread.sleep(200);
             if (IntStream.range(0, NODES)
-                    .anyMatch(node -> Files.exists(data(node).resolve("warm-up.tmp")))) {
+                    .anyMatch(node -> Files.exists(nodes.dataDir(node).resolve("warm-up.tmp")))) {
                 seen = System.nanoTime();
             }
         }
     }
 
     private Server launch(int node) throws IOException {
-        List<String> flags =
-                new ArrayList<>(
-                        List.of(
-                                "--node-id",
-                                Integer.toString(node + 1),
-                                "--data-dir",
-                                data(node).toString(),
-                                "--client-port",
-                                Integer.toString(ports[node]),
-                                "--raft-port",
-                                Integer.toString(ports[node] + 1)));
-        if (node > 0) {
-            flags.addAll(List.of("--join", "127.0.0.1:" + (ports[0] + 1)));
-        }
-        if (!options.warmsUp) {
-            flags.addAll(List.of("--warm-up", "0"));
-        }
-        return Server.launch(
-                build,
-                flags,
-                Map.of("XDG_CACHE_HOME", options.usesClassArchive ? cache.toString() : "/dev/null"),
-                options.results.resolve(name + "-node" + (node + 1) + ".log"));
-    }
-
-    private Path data(int node) {
-        return dir.resolve("node" + (node + 1));
+        return nodes.launch(
+                node,
+                options.warmsUp ? List.of() : List.of("--warm-up", "0"),
+                Map.of(
+                        "XDG_CACHE_HOME",
+                        options.usesClassArchive ? cache.toString() : "/dev/null"));
     }
 
     /** The script creates the archive in the background, which would disturb a measurement. */
@@ -128,7 +101,7 @@ final class WalrusTopics implements TopicCluster {
 
     @Override
     public ProcessHandle process(int node) {
-        return nodes.get(node).process();
+        return nodes.server(node).process();
     }
 
     @Override
@@ -143,8 +116,7 @@ final class WalrusTopics implements TopicCluster {
 
     @Override
     public void restart(int node) throws IOException {
-        nodes.set(node, launch(node));
-        nodes.get(node).awaitReady();
+        launch(node).awaitReady();
     }
 
     /** Only a segment's leader knows that a follower lags, so every node must report none. */
@@ -158,7 +130,7 @@ final class WalrusTopics implements TopicCluster {
     }
 
     private JsonObject ask(int node, String request) throws IOException {
-        try (Driver driver = new Driver(ports[node])) {
+        try (Driver driver = new Driver(nodes.clientPort(node))) {
             String reply = driver.ask(request);
             if (!reply.startsWith("{")) {
                 throw new IOException(request + " failed: " + reply);
@@ -169,13 +141,12 @@ final class WalrusTopics implements TopicCluster {
 
     @Override
     public Client connect(int node) throws IOException {
-        return new NodeClient(new Driver(ports[node]));
+        return new NodeClient(new Driver(nodes.clientPort(node)));
     }
 
     @Override
     public void close() throws IOException {
-        nodes.forEach(Server::kill);
-        Peers.end(List.of(), dir);
+        nodes.close();
     }
 
     private record NodeClient(Driver driver) implements Client {

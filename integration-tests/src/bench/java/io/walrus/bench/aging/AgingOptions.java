@@ -1,0 +1,133 @@
+package io.walrus.bench.aging;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The command line of the {@code aging} suite. The fields do not change after parsing. */
+final class AgingOptions {
+    static final List<String> ROWS = List.of("segments", "idle-data", "producers", "background");
+    static final String USAGE =
+            """
+            usage: aging [options]   what a long history costs
+              --rows a,b          only these of segments, idle-data, producers, background
+              --list              print the names of the rows
+              --rounds N          alternating rounds of segments and background (5)
+              --segments N,N      segments: how many the young and the old cluster seal (50000,500000)
+              --partitions N      segments: the partitions that share them (100)
+              --settle S          segments: the shortest wait for merging after the last write (75)
+              --data-mib N,N      idle-data: the smaller and the larger amount (2048,20480)
+              --records N         producers: the total number of records (50000000)
+              --kafka-partitions N   producers: the partitions that each producer writes (1000)
+              --batch N           producers: the records in a batch (50)
+              --scrubbed-mib N    background: the data that each node scans (512)
+              --deleted N         background: the segments that each round deletes (3000)
+              --seconds S         background: the longest window of appends (8)
+              --limit S           the longest time to write segments or to await background work (1800)
+              --jvm 'FLAGS'       more flags for the nodes' JVMs
+              --check             exit with 1 if a target is missed
+              --dir DIR           where the nodes store their data (target/bench-data)
+              --results DIR       where the tables, logs and histograms go (target/bench-results)
+              --quick             one round at tiny sizes, which later options override: a smoke test
+            """;
+
+    List<String> rows = ROWS;
+    int rounds = 5;
+    List<Integer> segments = List.of(50_000, 500_000);
+    int partitions = 100;
+    Duration settle = Duration.ofSeconds(75);
+    List<Integer> dataMib = List.of(2 << 10, 20 << 10);
+    int records = 50_000_000;
+    int kafkaPartitions = 1_000;
+    int batchRecords = 50;
+    int scrubbedMib = 512;
+    int deletedSegments = 3_000;
+    Duration window = Duration.ofSeconds(8);
+    Duration limit = Duration.ofMinutes(30);
+    String jvmFlags = "";
+    boolean check;
+    boolean listsRows;
+    Path dir = Path.of("target", "bench-data");
+    Path results = Path.of("target", "bench-results");
+
+    /** Parses the arguments that follow the name of the suite. */
+    AgingOptions(List<String> arguments) {
+        Iterator<String> rest = arguments.iterator();
+        while (rest.hasNext()) {
+            String name = rest.next();
+            switch (name) {
+                case "--check" -> check = true;
+                case "--list" -> listsRows = true;
+                case "--quick" -> shrink();
+                default -> {
+                    if (!rest.hasNext()) {
+                        throw new IllegalArgumentException(
+                                "unknown option or missing value: " + name);
+                    }
+                    set(name, rest.next());
+                }
+            }
+        }
+    }
+
+    private void shrink() {
+        rounds = 1;
+        segments = List.of(100, 1_000);
+        partitions = 10;
+        settle = Duration.ofSeconds(1);
+        dataMib = List.of(16, 160);
+        records = 200_000;
+        kafkaPartitions = 20;
+        scrubbedMib = 64;
+        deletedSegments = 300;
+        window = Duration.ofSeconds(2);
+    }
+
+    private void set(String name, String value) {
+        switch (name) {
+            case "--rows" -> {
+                rows = Stream.of(value.split(",", -1)).distinct().toList();
+                if (!ROWS.containsAll(rows)) {
+                    throw new IllegalArgumentException(
+                            "--rows must name some of " + ROWS + ", got " + value);
+                }
+            }
+            case "--rounds" -> rounds = number(name, value);
+            case "--segments" -> segments = pair(name, value);
+            case "--partitions" -> partitions = number(name, value);
+            case "--settle" -> settle = Duration.ofSeconds(number(name, value));
+            case "--data-mib" -> dataMib = pair(name, value);
+            case "--records" -> records = number(name, value);
+            case "--kafka-partitions" -> kafkaPartitions = number(name, value);
+            case "--batch" -> batchRecords = number(name, value);
+            case "--scrubbed-mib" -> scrubbedMib = number(name, value);
+            case "--deleted" -> deletedSegments = number(name, value);
+            case "--seconds" -> window = Duration.ofSeconds(number(name, value));
+            case "--limit" -> limit = Duration.ofSeconds(number(name, value));
+            case "--jvm" -> jvmFlags = value;
+            case "--dir" -> dir = Path.of(value);
+            case "--results" -> results = Path.of(value);
+            default -> throw new IllegalArgumentException("unknown option: " + name);
+        }
+    }
+
+    private static List<Integer> pair(String name, String value) {
+        List<Integer> sizes =
+                Stream.of(value.split(",", -1)).map(size -> number(name, size)).toList();
+        if (sizes.size() != 2 || sizes.get(0) >= sizes.get(1)) {
+            throw new IllegalArgumentException(
+                    name + " must be two numbers, the smaller one first, got '" + value + "'");
+        }
+        return sizes;
+    }
+
+    private static int number(String name, String value) {
+        if (!value.matches("[1-9]\\d{0,8}")) {
+            throw new IllegalArgumentException(
+                    name + " must be a whole number of at least 1, got '" + value + "'");
+        }
+        return Integer.parseInt(value);
+    }
+}

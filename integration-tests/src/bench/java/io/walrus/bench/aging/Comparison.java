@@ -1,0 +1,192 @@
+package io.walrus.bench.aging;
+
+import io.walrus.bench.Spread;
+import io.walrus.bench.Table;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** The figures and failures of one row, which compares two sides. One thread uses it. */
+final class Comparison {
+    /** The young or undisturbed cluster, and the one that is compared with it. */
+    enum Side {
+        REFERENCE,
+        SUBJECT;
+
+        /** Returns both sides, in an order that alternates between rounds. */
+        static List<Side> inRound(int round) {
+            return round % 2 == 1 ? List.of(REFERENCE, SUBJECT) : List.of(SUBJECT, REFERENCE);
+        }
+
+        <T> T of(List<T> pair) {
+            return pair.get(this == REFERENCE ? 0 : 1);
+        }
+    }
+
+    /**
+     * A line of the table, with the targets for its median ratio and the subject's largest value.
+     */
+    record Figure(String title, double ratioMax, double valueMax) {
+        static final double ANY = Double.POSITIVE_INFINITY;
+
+        Figure(String title, double ratioMax) {
+            this(title, ratioMax, ANY);
+        }
+
+        Figure(String title) {
+            this(title, ANY);
+        }
+    }
+
+    interface Step {
+        void run() throws Exception;
+    }
+
+    private record Sample(Figure figure, Side side, int round, double value) {}
+
+    private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final String row;
+    private final PrintStream progress;
+    private final long startNanos = System.nanoTime();
+    private final List<Sample> samples = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
+    private List<String> sideNames = List.of("reference", "subject");
+    private long lastNoteNanos = startNanos;
+    private int round;
+
+    Comparison(String row, PrintStream progress) {
+        this.row = row;
+        this.progress = progress;
+    }
+
+    void nameSides(String reference, String subject) {
+        sideNames = List.of(reference, subject);
+    }
+
+    /** Ratios are taken within a round. */
+    void beginRound(int number) {
+        round = number;
+        note("round " + number);
+    }
+
+    void add(Figure figure, Side side, double value) {
+        samples.add(new Sample(figure, side, round, value));
+        note(side.of(sideNames) + ": " + figure.title() + ": " + Table.number(value));
+    }
+
+    /** Runs a step, and records its failure instead of throwing it. */
+    void attempt(String what, Step step) {
+        try {
+            step.run();
+        } catch (Exception failure) {
+            fail(what + " failed: " + failure);
+            failure.printStackTrace(progress);
+        }
+    }
+
+    void fail(String reason) {
+        failures.add(reason);
+        note("FAILED: " + reason);
+    }
+
+    void note(String line) {
+        lastNoteNanos = System.nanoTime();
+        progress.printf(
+                "%s, %d s: %s%n",
+                row, TimeUnit.NANOSECONDS.toSeconds(lastNoteNanos - startNanos), line);
+    }
+
+    /** Prints the line if nothing has been printed for ten seconds. */
+    void noteSometimes(Callable<String> line) throws Exception {
+        if (System.nanoTime() - lastNoteNanos >= PROGRESS_NANOS) {
+            note(line.call());
+        }
+    }
+
+    boolean hasFailed() {
+        return !failures.isEmpty();
+    }
+
+    boolean meetsTargets() {
+        return figures().allMatch(this::meetsTarget);
+    }
+
+    /** Returns a Markdown table of medians, each with its minimum and maximum. */
+    String table() {
+        var table = new StringBuilder("\n### " + row + "\n\n");
+        table.append("| | " + String.join(" | ", sideNames) + " | ratio | target |\n");
+        table.append("|---|---:|---:|---:|---|\n");
+        figures().map(this::line).forEach(table::append);
+        failures.forEach(failure -> table.append("\n- " + failure + "\n"));
+        return table.toString();
+    }
+
+    private String line(Figure figure) {
+        return "| %s | %s | %s | %s | %s |\n"
+                .formatted(
+                        figure.title(),
+                        text(values(figure, Side.REFERENCE)),
+                        text(values(figure, Side.SUBJECT)),
+                        text(ratios(figure)),
+                        verdict(figure));
+    }
+
+    private static String text(Spread spread) {
+        return spread.min() == spread.max()
+                ? Table.number(spread.median())
+                : spread.text(spread.min() < 100 ? "%.2f" : "%,.0f");
+    }
+
+    private String verdict(Figure figure) {
+        List<String> limits = new ArrayList<>();
+        if (Double.isFinite(figure.ratioMax())) {
+            limits.add(figure.ratioMax() + " times");
+        }
+        if (Double.isFinite(figure.valueMax())) {
+            limits.add(Table.number(figure.valueMax()));
+        }
+        return limits.isEmpty()
+                ? ""
+                : "at most "
+                        + String.join(" and ", limits)
+                        + (meetsTarget(figure) ? ": met" : ": MISSED");
+    }
+
+    private boolean meetsTarget(Figure figure) {
+        return isWithin(ratios(figure).median(), figure.ratioMax())
+                && isWithin(values(figure, Side.SUBJECT).max(), figure.valueMax());
+    }
+
+    private static boolean isWithin(double value, double max) {
+        return Double.isInfinite(max) || value <= max;
+    }
+
+    private Spread ratios(Figure figure) {
+        List<Double> ratios = new ArrayList<>();
+        for (Sample subject : samples(figure, Side.SUBJECT).toList()) {
+            samples(figure, Side.REFERENCE)
+                    .filter(
+                            reference ->
+                                    reference.round() == subject.round() && reference.value() > 0)
+                    .forEach(reference -> ratios.add(subject.value() / reference.value()));
+        }
+        return Spread.of(ratios);
+    }
+
+    private Spread values(Figure figure, Side side) {
+        return Spread.of(samples(figure, side).map(Sample::value).toList());
+    }
+
+    private Stream<Sample> samples(Figure figure, Side side) {
+        return samples.stream()
+                .filter(sample -> sample.figure().equals(figure) && sample.side() == side);
+    }
+
+    private Stream<Figure> figures() {
+        return samples.stream().map(Sample::figure).distinct();
+    }
+}
