@@ -230,7 +230,11 @@ final class PackingFaultsTest {
         void delete(boolean isWholeTopic) {
             await(
                     isWholeTopic
-                            ? store.deleteTopics(Set.of(SEGMENT.topic()))
+                            ? store.<Void>onWorker(
+                                    () -> {
+                                        store.delete(List.of(SEGMENT), Set.of(SEGMENT.topic()));
+                                        return null;
+                                    })
                             : store.deleteSegment(SEGMENT, OptionalLong.of(COUNT)));
         }
 

@@ -7,46 +7,51 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.SetAsideCopies;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes this node's copies of segments that retention has removed, and the generations that
- * compaction has replaced, absorbed or abandoned. It acts when the metadata shows it, and at the
- * first look also on what changed while the node was down. A crash in the middle leaves copies that
- * the next start deletes. It spares the copies that are {@linkplain SetAsideCopies set aside}. Any
- * thread; nothing blocks.
+ * Deletes this node's copies of deleted topics, the segments that retention has removed, and the
+ * generations that compaction has replaced, absorbed or abandoned. It acts when the metadata shows
+ * it, and at the first look also on what changed while the node was down. A crash in the middle
+ * leaves copies that the next start deletes. It spares the copies that are {@linkplain
+ * SetAsideCopies set aside}. Any thread; nothing blocks.
  */
 public final class RemovedSegments {
 
-    private static final System.Logger LOG = System.getLogger(RemovedSegments.class.getName());
-
     private final SegmentStore store;
     private final Replicas replicas;
-    private final Set<StoredSegment> deleting = ConcurrentHashMap.newKeySet();
-
+    private final Deletions deletions;
     private final Sweeps sweeps;
 
     /** Obsolete copies that are set aside, which any change of their topic may end. */
     private final Set<StoredSegment> spared = ConcurrentHashMap.newKeySet();
 
     /** Each topic as of its last change. */
-    private final Map<String, TopicMetadata> seen = new HashMap<>();
+    private final Map<String, TopicMetadata> seen = new ConcurrentHashMap<>();
+
+    private final AtomicLong seenSegments = new AtomicLong();
 
     private volatile ClusterMetadata last;
 
-    public RemovedSegments(SegmentStore store, Replicas replicas, LongSupplier clockNanos) {
+    public RemovedSegments(
+            SegmentStore store, Replicas replicas, Deletions deletions, LongSupplier clockNanos) {
         this.store = store;
         this.replicas = replicas;
-        this.sweeps = new Sweeps(this::deleteAllRemoved, clockNanos);
+        this.deletions = deletions;
+        this.sweeps = new Sweeps(this::sweep, this::streamsToSweep, clockNanos);
+        deletions.whenFailed(sweeps::extend);
     }
 
     /**
@@ -88,12 +93,18 @@ public final class RemovedSegments {
         }
         if (change.topics().isEmpty()) {
             seen.keySet().retainAll(last.topics().keySet());
+            seenSegments.set(seen.values().stream().mapToLong(RemovedSegments::sizeOf).sum());
         }
         reconsiderSpared(change);
         boolean hasUnseenRemovals = false;
         for (String name : change.topics().orElseGet(last.topics()::keySet)) {
             TopicMetadata topic = last.topic(name).orElse(null);
             TopicMetadata before = topic == null ? seen.remove(name) : seen.put(name, topic);
+            seenSegments.addAndGet(sizeOf(topic) - sizeOf(before));
+            hasUnseenRemovals |= before != null && !StoredTopic.of(before).isIn(last);
+            if (topic != null && !isFirst) {
+                deletions.created(segmentsSince(before, topic));
+            }
             if (topic == null || !(topic.isRemoved(1) || topic.compaction().isPresent())) {
                 continue;
             }
@@ -103,11 +114,42 @@ public final class RemovedSegments {
                 deleteNewlyObsolete(before, topic);
             }
         }
-        if (hasUnseenRemovals && isFirst) {
+        if (isFirst) {
             sweeps.once();
         } else if (hasUnseenRemovals) {
             sweeps.begin();
         }
+    }
+
+    private static int sizeOf(@Nullable TopicMetadata topic) {
+        return topic == null ? 0 : topic.segments().size();
+    }
+
+    private static int segmentsSince(@Nullable TopicMetadata before, TopicMetadata topic) {
+        return before == null || before.id() != topic.id()
+                ? sizeOf(topic)
+                : topic.lastSegment().number() - before.lastSegment().number();
+    }
+
+    /**
+     * Deletes the data of deleted topics. Call it before {@link #onChange} forgets their segments.
+     */
+    void deleteTopics(List<StoredTopic> topics) {
+        for (StoredTopic topic : topics) {
+            TopicMetadata known = seen.get(topic.name());
+            if (known != null && known.id() == topic.id()) {
+                for (SegmentMetadata segment : known.segments()) {
+                    stopAndQueue(StoredSegment.of(known, segment.number()), OptionalLong.empty());
+                }
+            }
+        }
+        stopAndQueue(topics);
+        sweeps.extend();
+    }
+
+    /** Searches later for data that no view on this node has named. */
+    void sweepLater() {
+        sweeps.extend();
     }
 
     private void reconsiderSpared(ViewChange change) {
@@ -120,6 +162,9 @@ public final class RemovedSegments {
 
     /** No view names the outputs that a pass has abandoned, so those are left to the sweeps. */
     private void deleteNewlyObsolete(TopicMetadata before, TopicMetadata topic) {
+        if (topic.compaction().isEmpty() && !topic.isRemoved(before.firstSegment().number())) {
+            return;
+        }
         IntStream numbers =
                 IntStream.concat(
                         before.segments().stream().mapToInt(SegmentMetadata::number),
@@ -142,19 +187,31 @@ public final class RemovedSegments {
         }
     }
 
-    private CompletionStage<?> deleteAllRemoved() {
-        return store.onWorker(store::segments)
-                .thenAccept(
-                        held -> {
-                            ClusterMetadata view = last;
-                            for (StoredSegment segment : held) {
-                                if (isObsolete(segment, view)) {
-                                    TopicMetadata topic =
-                                            segment.topic().knownIn(view).orElseThrow();
-                                    delete(segment, removedCount(topic, segment));
-                                }
-                            }
-                        });
+    private CompletionStage<?> sweep() {
+        return store.onWorker(
+                () -> {
+                    deleteLeftovers();
+                    return null;
+                });
+    }
+
+    private void deleteLeftovers() {
+        ClusterMetadata view = last;
+        if (view == null) {
+            return;
+        }
+        for (StoredSegment segment : store.segments()) {
+            if (isObsolete(segment, view)) {
+                delete(segment, removedCount(segment.topic().knownIn(view).orElseThrow(), segment));
+            } else if (segment.topic().isDeletedIn(view)) {
+                stopAndQueue(segment, OptionalLong.empty());
+            }
+        }
+        stopAndQueue(store.topics().stream().filter(topic -> topic.isDeletedIn(view)).toList());
+    }
+
+    private long streamsToSweep() {
+        return deletions.isUrgent() ? 0 : seenSegments.get() + deletions.backlog();
     }
 
     /**
@@ -173,26 +230,22 @@ public final class RemovedSegments {
             return;
         }
         spared.remove(segment);
-        if (!deleting.add(segment)) {
-            return;
-        }
-        store.deleteSegment(segment, count)
-                .whenComplete(
-                        (done, failure) -> {
-                            replicas.close(segment);
-                            deleting.remove(segment);
-                            if (failure != null) {
-                                tell(segment, failure);
-                                sweeps.extend();
-                            }
-                        });
+        stopAndQueue(segment, count);
     }
 
-    private static void tell(StoredSegment segment, Throwable failure) {
-        LOG.log(
-                System.Logger.Level.WARNING,
-                "{0} was removed from its topic, but deleting it on this node failed and will be retried: {1}",
-                segment,
-                Refusals.of(failure).message());
+    /** The appends in flight get their outcome now, however long the files have to wait. */
+    private void stopAndQueue(StoredSegment segment, OptionalLong count) {
+        Stages.onComplete(
+                store.writers().remove(segment, count),
+                (stopped, failure) -> {
+                    replicas.close(segment);
+                    deletions.add(segment);
+                });
+    }
+
+    private void stopAndQueue(List<StoredTopic> topics) {
+        Stages.onComplete(
+                store.writers().abandon(Set.copyOf(topics)::contains),
+                (stopped, failure) -> topics.forEach(deletions::add));
     }
 }

@@ -10,20 +10,13 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
-import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongSupplier;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Brings the store of this node in line with the metadata. It rolls over the segments that this
@@ -38,39 +31,29 @@ public final class SegmentReconciler {
     /** With more segments and cursors than this, new ones start in shared files. */
     private static final int SHARED_FILES_ABOVE = 256;
 
-    private static final System.Logger LOG = System.getLogger(SegmentReconciler.class.getName());
-
     private final LeaseHolder self;
     private final SegmentStore store;
     private final Rollover rollover;
     private final Replicas replicas;
-    private final Sweeps sweeps;
+    private final RemovedSegments removed;
     private final Set<String> led = ConcurrentHashMap.newKeySet();
-
-    /** Deleted topics that may have state in memory, even if they have no stream. */
-    private final Set<StoredTopic> deleted = ConcurrentHashMap.newKeySet();
 
     /** The id of each topic at its last change, since changes may name any subset of the topics. */
     private final Map<String, Long> ids = new ConcurrentHashMap<>();
 
-    private final AtomicReference<@Nullable ClusterMetadata> last = new AtomicReference<>();
+    private final AtomicBoolean hasSeenView = new AtomicBoolean();
 
     public SegmentReconciler(
             LeaseHolder self,
             SegmentStore store,
             Rollover rollover,
             Replicas replicas,
-            LongSupplier clockNanos) {
+            RemovedSegments removed) {
         this.self = self;
         this.store = store;
         this.rollover = rollover;
         this.replicas = replicas;
-        this.sweeps = new Sweeps(this::dropDeleted, clockNanos);
-    }
-
-    /** Repeats the removal of deleted topics for a while after each deletion. */
-    public Ticker ticker() {
-        return sweeps.ticker();
+        this.removed = removed;
     }
 
     /**
@@ -83,7 +66,7 @@ public final class SegmentReconciler {
             // Earlier releases cannot open a log with shared files, nor join at this level.
             store.shareFilesAbove(SHARED_FILES_ABOVE);
         }
-        ClusterMetadata before = last.getAndAccumulate(view, SegmentReconciler::newer);
+        boolean isFirst = !hasSeenView.getAndSet(true);
         var lost = new ArrayList<StoredTopic>();
         for (String name : change.topics().orElseGet(ids::keySet)) {
             Long id = ids.get(name);
@@ -92,24 +75,17 @@ public final class SegmentReconciler {
             }
         }
         lost.forEach(topic -> led.remove(topic.name()));
-        deleted.addAll(lost);
-        if (before == null) {
-            sweeps.once();
-        } else if (!lost.isEmpty()) {
-            sweeps.begin();
-        } else if (change.topics()
-                .map(names -> names.stream().anyMatch(name -> view.topic(name).isEmpty()))
-                .orElse(true)) {
+        if (!lost.isEmpty()) {
+            removed.deleteTopics(lost);
+        } else if (!isFirst
+                && change.topics()
+                        .map(names -> names.stream().anyMatch(name -> view.topic(name).isEmpty()))
+                        .orElse(true)) {
             // One change may cover the whole life of a topic.
-            sweeps.extend();
+            removed.sweepLater();
         }
         reconcile(view, topicsIn(view, change).toList());
-        return before == null || !lost.isEmpty();
-    }
-
-    private static @Nullable ClusterMetadata newer(
-            @Nullable ClusterMetadata one, @Nullable ClusterMetadata other) {
-        return one == null || (other != null && other.version() >= one.version()) ? other : one;
+        return isFirst || !lost.isEmpty();
     }
 
     private static Stream<TopicMetadata> topicsIn(ClusterMetadata view, ViewChange change) {
@@ -124,8 +100,7 @@ public final class SegmentReconciler {
     void openedLate(StoredSegment segment, ClusterMetadata view) {
         if (segment.topic().isDeletedIn(view)) {
             replicas.close(segment);
-            deleted.add(segment.topic());
-            sweeps.begin();
+            removed.deleteTopics(List.of(segment.topic()));
         } else {
             reconcile(view, segment.topic().knownIn(view).stream().toList());
         }
@@ -178,38 +153,5 @@ public final class SegmentReconciler {
             // Too many replicas have left the cluster for the first append to succeed.
             rollover.startInBackground(segment);
         }
-    }
-
-    /** A failed removal is retried by the next sweep. */
-    private CompletionStage<?> dropDeleted() {
-        return store.onWorker(store::topics)
-                .thenCompose(
-                        held -> {
-                            ClusterMetadata view = Objects.requireNonNull(last.get());
-                            held.stream()
-                                    .filter(topic -> topic.isDeletedIn(view))
-                                    .forEach(deleted::add);
-                            var gone = new HashSet<>(deleted);
-                            return gone.isEmpty()
-                                    ? CompletableFuture.<Void>completedStage(null)
-                                    : drop(gone);
-                        });
-    }
-
-    private CompletionStage<Void> drop(Set<StoredTopic> gone) {
-        deleted.removeAll(gone);
-        return store.deleteTopics(gone)
-                .whenComplete(
-                        (done, failure) -> {
-                            if (failure != null) {
-                                LOG.log(
-                                        System.Logger.Level.WARNING,
-                                        "could not remove the data of the deleted topic {0} yet: {1}",
-                                        gone.iterator().next(),
-                                        Refusals.of(failure).message());
-                                deleted.addAll(gone);
-                                sweeps.extend();
-                            }
-                        });
     }
 }

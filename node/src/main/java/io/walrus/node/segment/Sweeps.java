@@ -11,19 +11,34 @@ import java.util.function.Supplier;
 /**
  * Repeats a search for data that should be gone. A request or copy that was in flight during a
  * deletion may create its stream again, so the search continues for a minute after the last
- * deletion. Thread-safe; one search runs at a time.
+ * deletion.
+ *
+ * <p>A search lists all streams of the node. It is therefore delayed in proportion to their number,
+ * so that many deletions share it. Thread-safe; one search runs at a time.
  */
 final class Sweeps {
 
     private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    private static final long PROMPT_STREAMS_MAX = 1_000;
+    private static final long DELAY_NANOS_PER_STREAM = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long DELAY_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
+
     private final SerialTask sweep;
+    private final LongSupplier streams;
     private final LongSupplier clockNanos;
     private final Ticker ticker = new Ticker(this::tick);
     private final AtomicBoolean isPending = new AtomicBoolean();
     private volatile long deletedNanos;
 
-    Sweeps(Supplier<CompletionStage<?>> sweep, LongSupplier clockNanos) {
+    /** When the wait for the next search began. */
+    private volatile long waitingNanos;
+
+    /**
+     * @param streams estimates how many streams a search lists; 0 if it must not be delayed
+     */
+    Sweeps(Supplier<CompletionStage<?>> sweep, LongSupplier streams, LongSupplier clockNanos) {
+        this.streams = streams;
         this.sweep = new SerialTask(sweep);
         this.clockNanos = clockNanos;
     }
@@ -37,26 +52,37 @@ final class Sweeps {
         sweep.request();
     }
 
-    /** Sweeps now, and at each tick of the next minute. */
+    /** Like {@link #extend}, and also sweeps now if that is cheap. */
     void begin() {
         extend();
-        sweep.request();
+        if (delayNanos() <= 0) {
+            sweep.request();
+        }
     }
 
-    /** Sweeps at each tick of the next minute. */
+    /** Keeps sweeping until one sweep has begun at least a minute from now. */
     void extend() {
         deletedNanos = clockNanos.getAsLong();
-        isPending.set(true);
+        if (!isPending.getAndSet(true)) {
+            waitingNanos = deletedNanos;
+        }
         ticker.request();
     }
 
     private boolean tick() {
-        if (isPending.getAndSet(false)) {
+        long now = clockNanos.getAsLong();
+        if (now - waitingNanos >= delayNanos() && isPending.getAndSet(false)) {
+            waitingNanos = now;
             sweep.request();
-            if (clockNanos.getAsLong() - deletedNanos < PERIOD_NANOS) {
+            if (now - deletedNanos < PERIOD_NANOS) {
                 isPending.set(true);
             }
         }
         return isPending.get();
+    }
+
+    private long delayNanos() {
+        long excess = streams.getAsLong() - PROMPT_STREAMS_MAX;
+        return Math.min(DELAY_NANOS_MAX, excess * DELAY_NANOS_PER_STREAM);
     }
 }

@@ -45,6 +45,7 @@ import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.WalStats;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,8 +64,8 @@ import java.util.function.UnaryOperator;
  * The segments and shared cursors that this node stores, on the log engine.
  *
  * <p>The fsync policy of {@link StorageOptions} decides how durable an ack is. All methods may be
- * called from any thread and do not block, except {@link #open} and {@link #close}, which do file
- * I/O and belong on a worker thread.
+ * called from any thread and do not block, except {@link #open}, {@link #delete} and {@link
+ * #close}, which do file I/O and belong on a worker thread.
  */
 public final class SegmentStore {
 
@@ -398,30 +399,43 @@ public final class SegmentStore {
      */
     public CompletionStage<Void> deleteSegment(StoredSegment segment, OptionalLong count) {
         return writers.remove(segment, count)
-                .thenCompose(
-                        done -> {
-                            sizes.forget(segment);
-                            return replicas.drop(segment);
-                        });
+                .thenRunAsync(() -> delete(List.of(segment), Set.of()), workers);
     }
 
     /**
-     * Removes all segments and cursors of these topics from this node, after the writes in flight
-     * have their outcome. Idempotent.
+     * Removes segments, and everything else of some topics, after their writers have stopped. It
+     * blocks, normally for one sync, and is idempotent.
      */
-    public CompletionStage<Void> deleteTopics(Set<StoredTopic> topics) {
-        return writers.abandon(topics::contains).thenRunAsync(() -> deleteStreams(topics), workers);
+    public void delete(List<StoredSegment> segments, Set<StoredTopic> topics) {
+        forget(topics);
+        var streams = new ArrayList<String>();
+        for (StoredSegment segment : segments) {
+            if (packed.hasOriginal(segment)) {
+                streams.add(streamOf(segment));
+            }
+            // An unfinished packed stream is deleted below, once its writer has stopped.
+            if (packed.isPacked(segment)) {
+                streams.add(SegmentStreams.packedStreamOf(segment));
+            }
+        }
+        topics.forEach(topic -> streams.addAll(SegmentStreams.cursorStreamsOf(topic)));
+        HeldStreams.delete(wal, streams);
+        for (StoredSegment segment : segments) {
+            sizes.forget(segment);
+            replicas.dropNow(segment);
+        }
     }
 
-    private void deleteStreams(Set<StoredTopic> topics) {
+    private void forget(Set<StoredTopic> topics) {
+        if (topics.isEmpty()) {
+            return;
+        }
         writers.forget(topics);
         for (StoredTopic topic : topics) {
             cursors.forget(topic);
-
             replicas.forget(topic);
         }
         sizes.forget(topics);
-        packed.delete(topics);
     }
 
     /** Runs work that may block or take long, such as listing {@link #topics}. */

@@ -10,6 +10,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.replica.DeletionQueue;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
@@ -63,7 +64,17 @@ class IdleSegmentsTest implements Rollover.Cursors {
                         replicas,
                         () -> live,
                         new Stalls(new ManualScheduler()));
-        var reconciler = new SegmentReconciler(SELF, store, rollover, replicas, System::nanoTime);
+        var reconciler =
+                new SegmentReconciler(
+                        SELF,
+                        store,
+                        rollover,
+                        replicas,
+                        new RemovedSegments(
+                                store,
+                                replicas,
+                                new DeletionQueue(store, new ManualScheduler(), () -> true),
+                                System::nanoTime));
         store.writers()
                 .onDemand(
                         new SegmentOpener(

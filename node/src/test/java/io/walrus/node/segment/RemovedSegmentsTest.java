@@ -9,10 +9,12 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.replica.DeletionQueue;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.write.DurableQuorum;
 import io.walrus.node.storage.write.ReplicaFeed;
+import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.SystemScheduler;
 import java.io.IOException;
@@ -159,7 +161,11 @@ class RemovedSegmentsTest {
     /** As a node makes them at its start. */
     private RemovedSegments removedSegments() {
         var removed =
-                new RemovedSegments(open.store(), new OneReplica(open.store()), System::nanoTime);
+                new RemovedSegments(
+                        open.store(),
+                        new OneReplica(open.store()),
+                        new DeletionQueue(open.store(), new ManualScheduler(), () -> true),
+                        System::nanoTime);
         removed.onChange(ViewChange.whole(metadata.view()));
         return removed;
     }

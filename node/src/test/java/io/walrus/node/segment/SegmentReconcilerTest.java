@@ -7,9 +7,11 @@ import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.replica.DeletionQueue;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.SystemScheduler;
 import java.nio.ByteBuffer;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,6 +39,8 @@ class SegmentReconcilerTest {
 
     private OpenStore open;
     private SegmentReconciler reconciler;
+    private RemovedSegments removed;
+    private final ManualScheduler scheduler = new ManualScheduler();
 
     @BeforeEach
     void oneNode() {
@@ -53,8 +58,9 @@ class SegmentReconcilerTest {
                         replicas,
                         () -> Set.of(1),
                         new Stalls(new SystemScheduler("test-timer")));
-        reconciler =
-                new SegmentReconciler(SELF, open.store(), rollover, replicas, System::nanoTime);
+        var deletions = new DeletionQueue(open.store(), scheduler, () -> false);
+        removed = new RemovedSegments(open.store(), replicas, deletions, scheduler::nanoTime);
+        reconciler = new SegmentReconciler(SELF, open.store(), rollover, replicas, removed);
         open.store()
                 .writers()
                 .onDemand(
@@ -67,6 +73,7 @@ class SegmentReconcilerTest {
                                 reconciler,
                                 topic -> false));
         assertThat(reconciler.onChange(ViewChange.whole(metadata.view()))).isTrue();
+        removed.onChange(ViewChange.whole(metadata.view()));
     }
 
     @AfterEach
@@ -84,7 +91,11 @@ class SegmentReconcilerTest {
     }
 
     private boolean told(String... topics) {
-        return reconciler.onChange(new ViewChange(metadata.view(), Optional.of(Set.of(topics))));
+        var change = new ViewChange(metadata.view(), Optional.of(Set.of(topics)));
+        boolean hasLostTopics = reconciler.onChange(change);
+        removed.onChange(change);
+        scheduler.advance(1_000);
+        return hasLostTopics;
     }
 
     @Test
@@ -112,9 +123,33 @@ class SegmentReconcilerTest {
                 .join();
         assertThat(open.store().topics()).contains(gone.topic());
 
-        reconciler.ticker().tick();
+        removed.ticker().tick();
 
         assertThat(open.store().topics()).isEmpty();
+    }
+
+    /** Only a listing of all streams can find the segment that no view has named. */
+    @Test
+    void largeNodeDeletesATopicWithoutListingItsStreamsAndFindsLeftoversLater() {
+        String[] topics = IntStream.range(0, 3_000).mapToObj(i -> "t" + i).toArray(String[]::new);
+        List.of(topics).forEach(this::create);
+        told(topics);
+        write("t0");
+        StoredSegment unnamed = firstOf("t0").topic().segment(9);
+        open.store()
+                .replicas()
+                .store(unnamed, 0, List.of(ByteBuffer.allocate(8)), Instant.EPOCH)
+                .toCompletableFuture()
+                .join();
+
+        delete("t0");
+        told("t0");
+        removed.ticker().tick();
+        assertThat(open.store().segments()).containsExactly(unnamed);
+
+        scheduler.advance(20_000);
+        removed.ticker().tick();
+        assertThat(open.store().segments()).isEmpty();
     }
 
     private StoredSegment firstOf(String topic) {

@@ -77,6 +77,7 @@ import io.walrus.node.segment.compaction.CleanerNode;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.segment.replica.BalanceOptions;
+import io.walrus.node.segment.replica.DeletionQueue;
 import io.walrus.node.segment.replica.Rebalancer;
 import io.walrus.node.segment.replica.ReplicaMonitor;
 import io.walrus.node.segment.replica.Replication;
@@ -387,7 +388,13 @@ public final class DataPlaneWiring {
 
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
-        var reconciler = new SegmentReconciler(self, store, rollover, replication, clockNanos);
+        var deletions =
+                new DeletionQueue(
+                        store,
+                        scheduler,
+                        () -> metadata.view().traitsOf(self.nodeId()).isNearlyFull());
+        var removed = new RemovedSegments(store, replication, deletions, clockNanos);
+        var reconciler = new SegmentReconciler(self, store, rollover, replication, removed);
         store.writers()
                 .onDemand(
                         new SegmentOpener(
@@ -404,13 +411,7 @@ public final class DataPlaneWiring {
                         peers,
                         stalls,
                         new Maintenance.Segments(
-                                reconciler,
-                                rollover,
-                                transfer,
-                                drain,
-                                new RemovedSegments(store, replication, clockNanos),
-                                retention,
-                                cleaner),
+                                reconciler, rollover, transfer, drain, removed, retention, cleaner),
                         new Maintenance.Copies(
                                 replication,
                                 replicaMonitor,

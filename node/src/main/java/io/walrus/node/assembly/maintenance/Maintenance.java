@@ -131,7 +131,6 @@ public final class Maintenance {
         ticks.add(requests.appends().ticker());
         ticks.add(requests.waiters().retryTicker());
 
-        monitors.add(segments.reconciler().ticker());
         monitors.add(segments.removed().ticker());
 
         slowTicks.add(segments.retention().surveyTicker());

@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Adapts the pace of compression and compaction to a node's appends. That work competes with them
- * for the processors, so it runs no faster than it needs to in order to stay well ahead.
+ * Adapts the pace of background work to a node's appends. That work competes with them for the
+ * processors and the disk, so it runs no faster than it needs to in order to stay well ahead.
  *
  * <p>Thread-safe. The appends are sampled only when someone asks, so an idle node has no timer.
  */
@@ -48,6 +48,11 @@ public final class AppendLoad {
     public long costOf(long bytes, long throttleBytesPerSecond) {
         double slowdown = throttleBytesPerSecond / Math.max(1, LEAD * bytesPerSecond());
         return (long) (bytes * Math.max(1, Math.min(SLOWDOWN_MAX, slowdown)));
+    }
+
+    /** Like {@link #costOf}, for work whose rate is a minimum that rises with the appends. */
+    long costToStayAhead(long bytes, long throttleBytesPerSecond) {
+        return (long) (bytes / Math.max(1, LEAD * bytesPerSecond() / throttleBytesPerSecond));
     }
 
     private synchronized double bytesPerSecond() {

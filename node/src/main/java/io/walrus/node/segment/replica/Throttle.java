@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits background reads to a total rate, however many segments share them. Thread-safe; the lock
+ * Limits background work to a total rate, however many segments share it. Thread-safe; the lock
  * guards the time.
  */
 public final class Throttle {

@@ -341,15 +341,16 @@ public final class ReplicaStore {
 
     /** Removes this generation of a segment from this node, in both forms. */
     public CompletionStage<Void> drop(StoredSegment segment) {
-        return onWorker(
-                () -> {
-                    writers.remove(segment);
-                    sealedEmpty.remove(segment);
-                    packed.delete(segment);
-                    savings.forget(segment);
-                    damage.forget(segment);
-                    return null;
-                });
+        return CompletableFuture.runAsync(() -> dropNow(segment), workers);
+    }
+
+    /** Like {@link #drop}, but blocks. */
+    public void dropNow(StoredSegment segment) {
+        writers.remove(segment);
+        sealedEmpty.remove(segment);
+        packed.delete(segment);
+        savings.forget(segment);
+        damage.forget(segment);
     }
 
     public void forget(StoredTopic topic) {

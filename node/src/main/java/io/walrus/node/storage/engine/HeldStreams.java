@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 
-/** Lists, measures and deletes streams of the log. A method for topics examines all streams. */
+/** Lists, measures and deletes streams of the log. A listing examines all streams. */
 public final class HeldStreams {
 
     private HeldStreams() {}
@@ -29,22 +29,10 @@ public final class HeldStreams {
         return held;
     }
 
-    /** Blocks until the deletion is durable. */
-    public static void delete(Wal wal, Set<StoredTopic> topics) {
-        delete(
-                wal,
-                wal.topics().stream()
-                        .filter(
-                                stream ->
-                                        SegmentStreams.topicOf(stream)
-                                                .filter(topics::contains)
-                                                .isPresent())
-                        .toList());
-    }
-
     /** Blocks until the deletion is durable. A stream need not exist. */
     public static void delete(Wal wal, List<String> streams) {
-        for (WalException failure : wal.deleteAll(streams).values()) {
+        for (WalException failure :
+                wal.deleteAll(streams.stream().filter(wal::exists).toList()).values()) {
             if (failure.kind() != WalException.Kind.NO_TOPIC) {
                 throw failure;
             }

@@ -2,6 +2,7 @@ package io.walrus.node.storage.format;
 
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -66,6 +67,11 @@ public final class SegmentStreams {
     /** The name of the empty stream that exists while a damaged cursor log is being replaced. */
     public static String cursorMarkerOf(StoredTopic topic) {
         return markerOf(topic.segment(CURSOR_MARKER_SEGMENT));
+    }
+
+    /** The streams that a topic may have besides those of its segments. */
+    public static List<String> cursorStreamsOf(StoredTopic topic) {
+        return List.of(cursorStreamOf(topic), cursorMarkerOf(topic));
     }
 
     /** The segment whose marker that stream is. */

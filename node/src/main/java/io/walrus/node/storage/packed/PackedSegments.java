@@ -11,7 +11,6 @@ import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredSegment;
-import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.TimeSlice;
@@ -439,23 +438,6 @@ public final class PackedSegments {
         HeldStreams.delete(wal, List.of(packedStreamOf(segment)));
         sealed.remove(segment);
         leftAlone.remove(segment);
-    }
-
-    /** Deletes all streams of these topics. */
-    public void delete(Set<StoredTopic> topics) {
-        closeWriters(topics);
-        HeldStreams.delete(wal, topics);
-        sealed.keySet().removeIf(segment -> topics.contains(segment.topic()));
-        leftAlone.removeIf(segment -> topics.contains(segment.topic()));
-    }
-
-    private void closeWriters(Set<StoredTopic> topics) {
-        writers.forEach(
-                (segment, writer) -> {
-                    if (topics.contains(segment.topic())) {
-                        writer.close();
-                    }
-                });
     }
 
     void closed(StoredSegment segment, PackedWriter writer) {

@@ -19,7 +19,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -134,7 +133,7 @@ class CursorLogTest {
     @Test
     void markerOfAnInterruptedRepairIsDeletedWithItsTopic() {
         wal.create(SegmentStreams.cursorMarkerOf(TOPIC));
-        HeldStreams.delete(wal, Set.of(TOPIC));
+        HeldStreams.delete(wal, SegmentStreams.cursorStreamsOf(TOPIC));
         assertThat(wal.topics()).isEmpty();
     }
 

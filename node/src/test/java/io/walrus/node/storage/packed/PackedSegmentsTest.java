@@ -434,7 +434,7 @@ final class PackedSegmentsTest {
         assertThatThrownBy(() -> readAll(store, COMPACTED, 0, offset -> {}))
                 .hasCauseInstanceOf(SegmentStateException.class);
         write(store, sparse());
-        get(store.deleteTopics(Set.of(WRITTEN.topic())));
+        store.delete(List.of(WRITTEN, COMPACTED), Set.of(WRITTEN.topic()));
         assertThat(wal().topics()).isEmpty();
         assertThat(store.replicas().count(COMPACTED)).isZero();
     }

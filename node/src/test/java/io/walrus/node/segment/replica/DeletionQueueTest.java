@@ -1,0 +1,109 @@
+package io.walrus.node.segment.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.node.storage.OpenStore;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.ManualScheduler;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class DeletionQueueTest {
+
+    private static final StoredTopic OLD = new StoredTopic("old", 1);
+    private static final StoredSegment BUSY = new StoredTopic("busy", 2).segment(1);
+    private static final int SEGMENTS = 300;
+
+    private final ManualScheduler scheduler = new ManualScheduler();
+    private final Queue<Runnable> workers = new ConcurrentLinkedQueue<>();
+    private OpenStore open;
+    private DeletionQueue queue;
+    private boolean isNearlyFull;
+
+    @BeforeEach
+    void storeManySegments(@TempDir Path dir) {
+        open = OpenStore.in(dir, workers::add);
+        open.store().shareFilesAbove(1);
+        for (int number = 1; number <= SEGMENTS; number++) {
+            append(OLD.segment(number));
+        }
+        assertThat(left()).isEqualTo(SEGMENTS);
+        queue = new DeletionQueue(open.store(), scheduler, () -> isNearlyFull);
+    }
+
+    @AfterEach
+    void close() {
+        open.close();
+    }
+
+    @Test
+    void idleNodeDeletesWithoutPauses() {
+        deleteAll();
+
+        assertThat(left()).isZero();
+    }
+
+    @Test
+    void appendsGetAPauseAfterEachBatch() {
+        append(BUSY);
+        deleteAll();
+        assertThat(left()).isEqualTo(SEGMENTS - 64);
+
+        advance(240);
+        assertThat(left()).isEqualTo(SEGMENTS - 64);
+        advance(10);
+        assertThat(left()).isEqualTo(SEGMENTS - 128);
+    }
+
+    @Test
+    void nearlyFullDiskGetsItsSpaceAtOnce() {
+        append(BUSY);
+        isNearlyFull = true;
+        deleteAll();
+
+        assertThat(left()).isZero();
+    }
+
+    @Test
+    void deletionStaysAheadOfAThousandNewSegmentsPerSecond() {
+        append(BUSY);
+        queue.created(500);
+        deleteAll();
+        advance(100);
+
+        assertThat(left()).isZero();
+    }
+
+    private void deleteAll() {
+        for (int number = 1; number <= SEGMENTS; number++) {
+            queue.add(OLD.segment(number));
+        }
+        assertThat(workers).as("the other workers stay free").hasSize(1);
+        advance(0);
+    }
+
+    private void append(StoredSegment segment) {
+        open.store().replicas().store(segment, 0, List.of(ByteBuffer.allocate(8)), Instant.EPOCH);
+        advance(0);
+    }
+
+    private void advance(long millis) {
+        scheduler.advance(millis);
+        while (!workers.isEmpty()) {
+            workers.remove().run();
+        }
+    }
+
+    private long left() {
+        return open.store().segments().stream().filter(one -> one.topic().equals(OLD)).count();
+    }
+}
