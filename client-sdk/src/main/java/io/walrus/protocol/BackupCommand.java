@@ -18,7 +18,9 @@ public sealed interface BackupCommand extends Command.OfBackups {
      * {@code internal}. {@code restoring} is the id of the backup whose restore of the whole
      * cluster is unfinished, if any. {@code restoring_topics} is null, or has the {@code backup},
      * {@code topics} and {@code first_id} of an unfinished restore of single topics. The {@code
-     * cluster} has {@code transactions} set to true once it has transaction coordinators.
+     * cluster} has {@code transactions} set to true once it has transaction coordinators. {@code
+     * compression} is true from feature level 10 on, where backups are compressed and every node
+     * knows {@link LoadPacked}.
      *
      * @param afterId the last id of the previous reply, or 0
      */
@@ -233,6 +235,16 @@ public sealed interface BackupCommand extends Command.OfBackups {
             Range.offset(total);
         }
 
+        /** Returns the oldest kind of request that stores the segment in this form. */
+        public BackupCommand inForm(long generation, boolean compresses) {
+            if (generation == 0 && !compresses) {
+                return this;
+            }
+            return generation > 0 && compresses
+                    ? new LoadCompacted(this, generation)
+                    : new LoadPacked(this, generation, compresses);
+        }
+
         @Override
         public String toString() {
             return "LOAD %s %d %d (%d entries)"
@@ -247,6 +259,25 @@ public sealed interface BackupCommand extends Command.OfBackups {
     record LoadCompacted(Load load, long generation) implements BackupCommand {
         public LoadCompacted {
             checkGeneration(generation);
+        }
+
+        @Override
+        public List<Buffer> entries() {
+            return load.entries();
+        }
+    }
+
+    /**
+     * Like {@link Load}, which does not compress the entries as they arrive, or {@link
+     * LoadCompacted}, which does, but with a choice.
+     *
+     * @param generation 0 unless the segment is compacted
+     */
+    record LoadPacked(Load load, long generation, boolean compresses) implements BackupCommand {
+        public LoadPacked {
+            if (generation != 0) {
+                checkGeneration(generation);
+            }
         }
 
         @Override

@@ -139,6 +139,25 @@ final class BackupVerbs {
                     (compacted, out) ->
                             write(compacted.load(), out.number(compacted.generation())));
 
+    static final VerbRow<BackupCommand.LoadPacked> LOADP =
+            new VerbRow<>(
+                    BackupCommand.LoadPacked.class,
+                    Effect.REPEATABLE,
+                    Group.REPLICATE,
+                    Access.ADMIN_ON_ALL,
+                    ReplyForm.JSON,
+                    "LOADP <generation> <compresses> <topic> <topicId> <replicas> <segment> <total> <offset> <count> <entries>",
+                    in -> {
+                        long generation = in.number();
+                        boolean compresses = in.number() != 0;
+                        return new BackupCommand.LoadPacked(readLoad(in), generation, compresses);
+                    },
+                    (packed, out) ->
+                            write(
+                                    packed.load(),
+                                    out.number(packed.generation())
+                                            .number(packed.compresses() ? 1 : 0)));
+
     private BackupVerbs() {}
 
     private static BackupCommand.Pause readPause(Arguments in) {

@@ -68,6 +68,8 @@ public final class CommandWriter {
                         || verb == Verb.APPENDTO
                         || verb == Verb.BATCHTO
                         || verb == Verb.LOAD
+                        || verb == Verb.LOADX
+                        || verb == Verb.LOADP
                         || verb.access() == Verb.Access.NODES;
         return copiesEntries ? FrameParser.MARGIN_BYTES : 0;
     }
@@ -87,6 +89,7 @@ public final class CommandWriter {
         Command inner = command.unpinned();
         return inner instanceof BackupCommand.Load
                 || inner instanceof BackupCommand.LoadCompacted
+                || inner instanceof BackupCommand.LoadPacked
                 || inner instanceof Command.AppendNumbered
                 || (inner instanceof RecordCommand.Append append
                         && append.segment() > 0
@@ -118,6 +121,9 @@ public final class CommandWriter {
         }
         if (command instanceof BackupCommand.LoadCompacted compacted) {
             return headBytesMax(compacted.load()) + (" " + compacted.generation()).length();
+        }
+        if (command instanceof BackupCommand.LoadPacked packed) {
+            return headBytesMax(packed.load()) + (" 0 " + packed.generation()).length();
         }
         if (command instanceof BackupCommand.Load load) {
             return SMALL_BODY_BYTES_MAX + excessLength(load.partition());

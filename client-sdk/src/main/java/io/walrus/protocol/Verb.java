@@ -519,6 +519,7 @@ public enum Verb {
             in -> PreviewCommand.parse(in.name(), in.text()),
             (preview, out) -> out.word(preview.text())),
     PAUSEX(BackupVerbs.PAUSEX),
+    LOADP(BackupVerbs.LOADP),
     APPENDZ(BatchVerbs.APPENDZ),
     READZ(BatchVerbs.READZ);
 

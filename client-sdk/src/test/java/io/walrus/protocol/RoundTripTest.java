@@ -257,6 +257,14 @@ class RoundTripTest {
                                         new BackupCommand.Load(
                                                 name, 1, 3, 2, 9, 7, List.of(DumpedHoles.of(2))),
                                         4)),
+                topic.map(
+                                name ->
+                                        new BackupCommand.Load(
+                                                name, 1, 3, 2, 9, 7, List.of(DumpedHoles.of(2))))
+                        .flatMap(
+                                load ->
+                                        Arbitraries.of(
+                                                load.inForm(0, true), load.inForm(4, false))),
                 topic.map(text -> new BackupCommand.Restore(Buffer.buffer(text))),
                 Combinators.combine(topic, offset, segment)
                         .as(

@@ -108,6 +108,14 @@ final class BackupCalls implements AutoCloseable {
         return ServerConnection.json((Reply.Json) call(command));
     }
 
+    /**
+     * Whether a reply to CATALOG is from a cluster that no release without compressed backups can
+     * join.
+     */
+    static boolean allowsCompression(JsonObject catalog) {
+        return catalog.getBoolean("compression", false);
+    }
+
     /** Returns the name and id of every partition, in the order of their ids. */
     List<JsonObject> partitions() {
         var all = new ArrayList<JsonObject>();

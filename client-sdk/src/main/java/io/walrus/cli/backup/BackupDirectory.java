@@ -51,7 +51,8 @@ final class BackupDirectory implements AutoCloseable {
     /** A damaged marker hides no snapshot, and the next run replaces it. */
     private void readMarker() throws IOException {
         byte[] bytes = Files.readAllBytes(marker);
-        if (Arrays.equals(bytes, BackupManifest.marker())
+        if (Arrays.equals(bytes, BackupManifest.marker(BackupManifest.FORMAT))
+                || Arrays.equals(bytes, BackupManifest.marker(BackupManifest.UNCOMPRESSED_FORMAT))
                 || (!snapshots.isEmpty() && !BackupManifest.hasValidChecksum(bytes))) {
             return;
         }
@@ -198,12 +199,33 @@ final class BackupDirectory implements AutoCloseable {
         return blocks;
     }
 
+    /**
+     * Compresses new blocks if the cluster allows it, or an earlier run did. The marker changes
+     * first, so that an earlier release never takes a compressed block for a damaged one.
+     */
+    void chooseFormat(boolean mayCompress) throws IOException {
+        if (mayCompress || format() == BackupManifest.FORMAT) {
+            useFormat(BackupManifest.FORMAT);
+            blocks().enableCompression();
+        }
+    }
+
+    /** The newest snapshot shows the format too, in case the marker is damaged or missing. */
+    private int format() throws IOException {
+        return (Files.exists(marker) && BackupManifest.hasNewestFormat(marker))
+                        || (!snapshots.isEmpty()
+                                && BackupManifest.hasNewestFormat(fileOf(snapshots.lastKey())))
+                ? BackupManifest.FORMAT
+                : BackupManifest.UNCOMPRESSED_FORMAT;
+    }
+
     /** Makes the blocks durable, and then adds the snapshot in one step. */
     void add(BackupManifest manifest) throws IOException {
         blocks().flush();
-        useCurrentFormat();
+        int format = format();
+        useFormat(format);
         Path file = BackupFiles.numbered(snapshotsDir, manifest.number(), SNAPSHOT_SUFFIX);
-        BackupFiles.write(file, manifest::write);
+        BackupFiles.write(file, out -> manifest.write(out, format));
         snapshots.put(manifest.number(), file);
     }
 
@@ -212,7 +234,7 @@ final class BackupDirectory implements AutoCloseable {
      * may then move into packs, where an earlier release would not find them.
      */
     void delete(List<Integer> numbers) throws IOException {
-        useCurrentFormat();
+        useFormat(format());
         for (int number : numbers) {
             Files.delete(fileOf(number));
             snapshots.remove(number);
@@ -221,10 +243,10 @@ final class BackupDirectory implements AutoCloseable {
         BackupFiles.sync(snapshotsDir);
     }
 
-    private void useCurrentFormat() throws IOException {
+    private void useFormat(int format) throws IOException {
         BackupFiles.createDirectory(snapshotsDir);
         byte[] found = Files.exists(marker) ? Files.readAllBytes(marker) : new byte[0];
-        if (Arrays.equals(found, BackupManifest.marker())) {
+        if (Arrays.equals(found, BackupManifest.marker(format))) {
             return;
         }
         if (snapshots.containsValue(marker)) {
@@ -237,7 +259,7 @@ final class BackupDirectory implements AutoCloseable {
         for (Path file : BackupFiles.allNumbered(dir, BlockStore.DATA_SUFFIX).values()) {
             BackupFiles.restrict(file);
         }
-        BackupFiles.write(marker, out -> out.write(BackupManifest.marker()));
+        BackupFiles.write(marker, out -> out.write(BackupManifest.marker(format)));
     }
 
     private static CliFailure refused(String format, Object... arguments) {

@@ -4,14 +4,19 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.EntryWriter;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.text.ByteSize;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +39,8 @@ import java.util.zip.Checksum;
  * line, one line for each partition, and a last line with the checksum of the others.
  *
  * <ul>
- *   <li>first: {@code walrus_backup} (the format version, 2), the {@code id} and start {@code time}
- *       of the run, and {@code cluster}, as {@code CATALOG} returns it.
+ *   <li>first: {@code walrus_backup} (the format version, 2 or 3), the {@code id} and start {@code
+ *       time} of the run, and {@code cluster}, as {@code CATALOG} returns it.
  *   <li>one per partition: {@code snapshot}, as {@code SNAPSHOT} or {@code SNAPX} returns it, and
  *       {@code blocks}, which maps each segment number to its blocks in order. A block is {@code
  *       [sha256, bytes, entries]}, followed by the number of {@code holes} if it has any, or by
@@ -57,9 +62,13 @@ import java.util.zip.Checksum;
 record BackupManifest(
         int number, String id, Instant time, JsonObject cluster, List<Part> partitions) {
 
-    static final int FORMAT = 2;
+    /** The newest format, which differs from format 2 only in that blocks may be compressed. */
+    static final int FORMAT = 3;
+
+    static final int UNCOMPRESSED_FORMAT = 2;
     static final String DAMAGED = "is damaged: its checksum does not match";
 
+    private static final String HEADER_START = "{\"walrus_backup\":";
     private static final Pattern INTERNAL = Pattern.compile("__group\\.([0-9]{1,18})\\.(.+)");
 
     /** A group in one partition. */
@@ -162,7 +171,24 @@ record BackupManifest(
                     .sum();
         }
 
-        /** Whether compaction has begun, even if it has not had to rewrite a segment. */
+        /** Whether its sealed segments are stored in compressed form. */
+        boolean isCompressed() {
+            return !isInternal() && !config(ConfigCommand.COMPRESSION_TYPE).equals("uncompressed");
+        }
+
+        /** Whether a pass may have removed records by key, and not merely merged segments. */
+        boolean mayHaveLostKeys() {
+            return snapshot.getJsonObject("compaction", JsonObject.of())
+                                    .getLong("cleaned_offset", 0L)
+                            > 0
+                    || (isCompacted() && config(ConfigCommand.CLEANUP_POLICY).contains("compact"));
+        }
+
+        private String config(String name) {
+            return snapshot.getJsonObject("settings").getJsonObject("configs").getString(name, "");
+        }
+
+        /** Whether a pass has begun to compact or merge segments, even if it has rewritten none. */
         boolean isCompacted() {
             return pass() > 0 || segments().stream().anyMatch(Segment::isCompacted);
         }
@@ -225,6 +251,11 @@ record BackupManifest(
         /** 0 unless it is compacted. */
         long generation() {
             return isCompacted() ? json.getJsonObject("compacted").getLong("generation") : 0;
+        }
+
+        /** The number of original segments whose places it has. */
+        int parts() {
+            return isCompacted() ? json.getJsonObject("compacted").getJsonArray("parts").size() : 1;
         }
 
         /** The number of entries that a copy must have. */
@@ -336,19 +367,19 @@ record BackupManifest(
     }
 
     /** A manifest that has only the format, so that an earlier release asks for a newer one. */
-    static byte[] marker() {
-        String header = "{\"walrus_backup\":" + FORMAT + "}\n";
+    static byte[] marker(int format) {
+        String header = HEADER_START + format + "}\n";
         var checksum = new CRC32C();
         checksum.update(header.getBytes(StandardCharsets.UTF_8));
         return (header + lastLine(checksum)).getBytes(StandardCharsets.UTF_8);
     }
 
-    void write(OutputStream file) throws IOException {
+    void write(OutputStream file, int format) throws IOException {
         var out = new CheckedOutputStream(file, new CRC32C());
         writeLine(
                 out,
                 new JsonObject()
-                        .put("walrus_backup", FORMAT)
+                        .put("walrus_backup", format)
                         .put("id", id)
                         .put("time", time.toString())
                         .put("cluster", cluster));
@@ -374,6 +405,14 @@ record BackupManifest(
 
     private static String lastLine(Checksum checksum) {
         return "{\"crc32c\":" + checksum.getValue() + "}\n";
+    }
+
+    /** Whether a manifest or a marker starts like one of the newest format. */
+    static boolean hasNewestFormat(Path file) throws IOException {
+        byte[] start = (HEADER_START + FORMAT).getBytes(StandardCharsets.UTF_8);
+        try (InputStream in = Files.newInputStream(file)) {
+            return Arrays.equals(in.readNBytes(start.length), start);
+        }
     }
 
     static boolean hasValidChecksum(byte[] bytes) {

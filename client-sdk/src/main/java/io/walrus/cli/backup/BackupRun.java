@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 
@@ -67,6 +68,11 @@ final class BackupRun {
 
     private final SortedMap<Long, Part> parts = new ConcurrentSkipListMap<>();
 
+    /**
+     * What this run had copied before a pass replaced segments, by partition id and topic offset.
+     */
+    private final Map<Long, Map<Long, BackupBlock>> superseded = new ConcurrentHashMap<>();
+
     private final Set<String> deleted = new ConcurrentSkipListSet<>();
     private List<Integer> damaged = List.of();
 
@@ -82,13 +88,15 @@ final class BackupRun {
 
     /** Returns the new snapshot once it is durable. */
     BackupManifest run(UUID id, Instant time) throws IOException {
-        String clusterId = cluster().getString("id");
+        JsonObject catalog = catalog();
+        String clusterId = catalog.getJsonObject("cluster").getString("id");
         Optional<BackupManifest> before = directory.newest(any -> true);
         before.ifPresent(
                 snapshot -> {
                     checkMayContinue(snapshot.clusterId(), clusterId);
                     previous.putAll(snapshot.partitionsById());
                 });
+        directory.chooseFormat(BackupCalls.allowsCompression(catalog));
         var check = new BackupCheck(directory, streams);
         if (options.repairs()) {
             check.readAll(directory.numbers());
@@ -139,13 +147,17 @@ final class BackupRun {
     }
 
     private JsonObject cluster() {
+        return catalog().getJsonObject("cluster");
+    }
+
+    private JsonObject catalog() {
         JsonObject page = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
         if (page.containsKey("restoring")) {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "the cluster has an unfinished restore; finish it with 'walrus restore' first");
         }
-        return page.getJsonObject("cluster");
+        return page;
     }
 
     /**
@@ -317,6 +329,11 @@ final class BackupRun {
             return;
         }
         var part = new Part(state.get(), new TreeMap<>());
+        if (copied != null && part.isCompacted()) {
+            superseded
+                    .computeIfAbsent(id, none -> new HashMap<>())
+                    .putAll(copied.blocksByTopicOffset());
+        }
         for (Segment segment : part.segments()) {
             List<BackupBlock> blocks =
                     copied != null && copied.hasSameGeneration(segment)
@@ -390,7 +407,8 @@ final class BackupRun {
     /** Returns false if the partition or one of its segments no longer exists. */
     private boolean copySegments(Part part, Progress progress) throws IOException {
         var copy = new PartitionCopy(source, store, part);
-        if (!copy.copy(earlier(part), options.repairs(), progress)) {
+        Map<Long, BackupBlock> copied = superseded.getOrDefault(part.id(), Map.of());
+        if (!copy.copy(earlier(part), copied, options.repairs(), progress)) {
             return false;
         }
         copy.fillLostSegments(earlier(part));

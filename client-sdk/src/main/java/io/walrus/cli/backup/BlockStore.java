@@ -63,6 +63,7 @@ final class BlockStore implements AutoCloseable {
     private @Nullable PackFile current;
     private int lastPack;
     private long addedBytes;
+    private boolean compresses;
 
     BlockStore(Path dir) throws IOException {
         this.dir = dir;
@@ -87,6 +88,15 @@ final class BlockStore implements AutoCloseable {
 
     private void remember(String key, Location location) {
         index.computeIfAbsent(key, none -> new ArrayList<>(1)).add(0, location);
+    }
+
+    /** Compresses the blocks that are added from now on. */
+    synchronized void enableCompression() {
+        compresses = true;
+    }
+
+    private synchronized boolean compresses() {
+        return compresses;
     }
 
     synchronized List<Path> packsWithDamagedIndex() {
@@ -135,14 +145,16 @@ final class BlockStore implements AutoCloseable {
     }
 
     private Optional<byte[]> read(BackupBlock block, Location copy) throws IOException {
-        var content = new byte[copy.bytes()];
+        var stored = new byte[copy.bytes()];
         String problem = "has a wrong checksum in";
         try (RandomAccessFile file = open(copy.file())) {
             try {
                 file.seek(copy.position());
-                file.readFully(content);
-                if (block.matches(content)) {
-                    return Optional.of(content);
+                file.readFully(stored);
+                Optional<byte[]> content =
+                        PackFile.expand(stored, block.bytes()).filter(block::matches);
+                if (content.isPresent()) {
+                    return content;
                 }
             } catch (IOException unreadable) {
                 problem = "has a read error in";
@@ -199,11 +211,11 @@ final class BlockStore implements AutoCloseable {
     /** Stores a block unless it has an intact copy. It is not durable before {@link #flush}. */
     void add(BackupBlock block, byte[] content) throws IOException {
         if (find(block).isEmpty()) {
-            append(block.key(), content);
+            append(block, compresses() ? PackFile.compress(content) : content);
         }
     }
 
-    private synchronized void append(String key, byte[] content) throws IOException {
+    private synchronized void append(BackupBlock block, byte[] stored) throws IOException {
         if (current != null && current.isFull()) {
             flush();
         }
@@ -212,14 +224,16 @@ final class BlockStore implements AutoCloseable {
             current = new PackFile(unfinished);
             lastPack++;
         }
-        remember(key, new Location(lastPack(), current.append(key, content), content.length));
-        addedBytes += content.length;
+        String key = block.key();
+        remember(key, new Location(lastPack(), current.append(key, stored), stored.length));
+        addedBytes += block.bytes();
     }
 
     private Path lastPack() {
         return BackupFiles.numbered(packs, lastPack, PACK_SUFFIX);
     }
 
+    /** The size of the added blocks before compression. */
     synchronized long addedBytes() {
         return addedBytes;
     }
@@ -326,7 +340,8 @@ final class BlockStore implements AutoCloseable {
                     return false;
                 }
                 if (moved.add(block.key())) {
-                    append(block.key(), content.get());
+                    boolean wasCompressed = copy.getKey().bytes() < block.bytes();
+                    append(block, wasCompressed ? PackFile.compress(content.get()) : content.get());
                 }
             }
         }

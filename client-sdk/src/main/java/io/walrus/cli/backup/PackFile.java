@@ -1,5 +1,8 @@
 package io.walrus.cli.backup;
 
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.internal.BatchCodec;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -10,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
@@ -25,6 +29,10 @@ import java.util.zip.CRC32C;
  * <p>The key is the SHA-256 of the block. Each entry of a block has a 4-byte length, followed by
  * the append time (8 bytes, big-endian) and the stored entry; the length includes the time. A
  * {@linkplain io.walrus.protocol.DumpedHoles hole} is stored like an entry of 8 bytes.
+ *
+ * <p>From format 3 on, a block is compressed if it is shorter than its manifest says. It then has
+ * the id of its {@link BatchCodec} in one byte, followed by a zstd frame or a gzip member. The key
+ * is still that of the uncompressed bytes.
  */
 final class PackFile implements AutoCloseable {
 
@@ -93,6 +101,37 @@ final class PackFile implements AutoCloseable {
     @Override
     public void close() throws IOException {
         file.close();
+    }
+
+    /** Returns the block itself unless compression makes it shorter. */
+    static byte[] compress(byte[] block) {
+        BatchCodec codec = BatchCodec.ZSTD.canCompress() ? BatchCodec.ZSTD : BatchCodec.GZIP;
+        ByteBuffer compressed = codec.compress(ByteBuffer.wrap(block));
+        int bytes = 1 + compressed.remaining();
+        return bytes < block.length
+                ? buffer(bytes).put((byte) codec.id()).put(compressed).array()
+                : block;
+    }
+
+    /** Returns a block of this size in uncompressed form, or nothing if it is malformed. */
+    static Optional<byte[]> expand(byte[] stored, int bytes) {
+        if (stored.length == bytes) {
+            return Optional.of(stored);
+        }
+        BatchCodec codec = stored[0] == BatchCodec.ZSTD.id() ? BatchCodec.ZSTD : BatchCodec.GZIP;
+        if (!codec.canDecompress()) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "the backup is compressed with zstd; use walrus.jar, or add %s to the class path"
+                            .formatted(codec.artifact()));
+        }
+        var block = new byte[bytes];
+        try {
+            codec.decompress(ByteBuffer.wrap(stored, 1, stored.length - 1), bytes, length -> block);
+            return Optional.of(block);
+        } catch (IllegalArgumentException malformed) {
+            return Optional.empty();
+        }
     }
 
     static Listing list(Path pack) throws IOException {

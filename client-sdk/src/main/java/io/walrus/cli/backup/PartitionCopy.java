@@ -31,7 +31,8 @@ import java.util.stream.Stream;
  *
  * <p>Every block of a compacted segment is compared, because two histories may have removed
  * different entries from the same segment. Its blocks are looked up by topic offset, so those that
- * a pass did not change are reused even if it has merged their segments.
+ * a pass did not change are reused even if it has merged their segments. A segment that was only
+ * merged is compared in full once, and is then treated like any other.
  */
 final class PartitionCopy {
 
@@ -52,10 +53,13 @@ final class PartitionCopy {
      * Returns false if the partition or one of its segments no longer exists.
      *
      * @param earlier the partition in the previous snapshot
+     * @param copied the blocks of this run from before a pass, by topic offset
      * @param comparesAll whether each reused block is compared with the cluster
      */
-    boolean copy(Part earlier, boolean comparesAll, Progress progress) throws IOException {
-        for (var found : candidates(earlier)) {
+    boolean copy(
+            Part earlier, Map<Long, BackupBlock> copied, boolean comparesAll, Progress progress)
+            throws IOException {
+        for (var found : candidates(earlier, copied)) {
             Segment segment = found.getKey();
             NavigableMap<Long, BackupBlock> candidates = found.getValue();
             boolean isProven =
@@ -85,14 +89,16 @@ final class PartitionCopy {
     }
 
     /** Returns each segment with the earlier blocks that start in it, by offset. */
-    private List<Map.Entry<Segment, NavigableMap<Long, BackupBlock>>> candidates(Part earlier) {
+    private List<Map.Entry<Segment, NavigableMap<Long, BackupBlock>>> candidates(
+            Part earlier, Map<Long, BackupBlock> copied) {
         NavigableMap<Long, BackupBlock> all =
                 part.isCompacted() ? earlier.blocksByTopicOffset() : new TreeMap<>();
+        all.putAll(copied);
         var candidates = new ArrayList<Map.Entry<Segment, NavigableMap<Long, BackupBlock>>>();
         long base = part.baseOffset();
         for (Segment segment : part.segments()) {
             NavigableMap<Long, BackupBlock> byOffset = new TreeMap<>();
-            if (segment.isCompacted()) {
+            if (segment.isCompacted() && !earlier.hasSameGeneration(segment)) {
                 for (var block : all.subMap(base, base + segment.count()).entrySet()) {
                     byOffset.put(block.getKey() - base, block.getValue());
                 }
@@ -121,6 +127,7 @@ final class PartitionCopy {
         List<BackupBlock> blocks = earlier.blocksOf(segment);
         long from = comparedFrom(segment, blocks);
         return from > 0
+                && earlier.hasSameGeneration(segment)
                 && BackupBlock.spanOf(blocks) <= segment.count()
                 && compare(earlier, segment, from).allMatch(holds -> holds.orElse(false));
     }
@@ -129,11 +136,10 @@ final class PartitionCopy {
      * Returns the offset of the first of a snapshot's blocks that has to be compared. A backup of
      * format 1 may itself be spliced from two histories, so its end proves nothing.
      */
-    private static long comparedFrom(Segment segment, List<BackupBlock> blocks) {
-        return !segment.isCompacted()
+    private long comparedFrom(Segment segment, List<BackupBlock> blocks) {
+        return !(segment.isCompacted() && part.mayHaveLostKeys())
                         && blocks.size() > COMPARED_BLOCKS
-                        && blocks.stream()
-                                .allMatch(block -> block.hasSha256() && block.holes() == 0)
+                        && blocks.stream().allMatch(BackupBlock::hasSha256)
                 ? BackupBlock.spanOf(blocks.subList(0, blocks.size() - COMPARED_BLOCKS))
                 : 0;
     }
@@ -213,7 +219,8 @@ final class PartitionCopy {
             Segment segment = segments.get(at);
             if (!segment.isLost()) {
                 isSameHistory |= !part.sharedBlocks(earlier, segment).isEmpty();
-            } else if (earlier.hasAllOf(segment) && !(segment.isGivenUp() && part.isCompacted())) {
+            } else if (earlier.hasAllOf(segment)
+                    && !(segment.isGivenUp() && part.mayHaveLostKeys())) {
                 var blocks = new ArrayList<BackupBlock>();
                 for (BackupBlock block : earlier.blocksOf(segment)) {
                     stored(block).ifPresent(blocks::add);
@@ -252,7 +259,7 @@ final class PartitionCopy {
 
     /** Copies the missing and damaged blocks of an earlier snapshot, where the cluster has them. */
     void repair(Part earlier) throws IOException {
-        for (var found : candidates(earlier)) {
+        for (var found : candidates(earlier, Map.of())) {
             Segment segment = found.getKey();
             for (var block : found.getValue().entrySet()) {
                 if (!store.has(block.getValue())

@@ -37,6 +37,13 @@ final class RestoreRun {
     /** Keeps a step well below the size limit of a metadata command. */
     private static final int STAGED_SEGMENTS_MAX = 500;
 
+    private static final int STAGED_PARTS_MAX = 5_000;
+
+    /**
+     * A larger block is one large entry, for whose compression a node first has to reserve memory.
+     */
+    private static final int PACKED_BLOCK_BYTES_MAX = 2 << 20;
+
     /** Limits the memory that a node needs for one request. */
     private static final int LOADED_ENTRIES_MAX = 10_000;
 
@@ -57,6 +64,7 @@ final class RestoreRun {
     private final Object largeLoads = new Object();
 
     private String restoreId = "";
+    private boolean allowsCompression;
 
     RestoreRun(
             BackupCalls calls,
@@ -87,6 +95,7 @@ final class RestoreRun {
                             .formatted(snapshot.number(), lacking.first()));
         }
         restoreId = topics.restoreId(snapshot);
+        allowsCompression = BackupCalls.allowsCompression(catalog);
         checkTarget(catalog);
         BackupManifest selected = topics.select(snapshot);
         checkFits(new BackupCheck(directory, streams).verify(selected));
@@ -269,6 +278,7 @@ final class RestoreRun {
     private void load(Part part, Segment segment, Progress progress) throws IOException {
         var reader = new SegmentCursor(part.blocksByOffset(segment));
         int replicas = part.snapshot().getJsonObject("settings").getInteger("replicas");
+        boolean compresses = compresses(part, segment);
         long offset = 0;
         int rewinds = 0;
         while (offset < segment.count()) {
@@ -281,11 +291,7 @@ final class RestoreRun {
                             segment.count(),
                             offset,
                             reader.batchAt(offset));
-            JsonObject reply =
-                    send(
-                            segment.isCompacted()
-                                    ? new BackupCommand.LoadCompacted(load, segment.generation())
-                                    : load);
+            JsonObject reply = send(load.inForm(segment.generation(), compresses));
             long stored = reply.getLong("stored");
             if (stored > segment.count() || (stored <= offset && ++rewinds > REWINDS_MAX)) {
                 throw new CliFailure(
@@ -299,6 +305,16 @@ final class RestoreRun {
                     .put("holders", reply.getJsonArray("holders"))
                     .put("size", reply.getJsonObject("size"));
         }
+    }
+
+    private boolean compresses(Part part, Segment segment) {
+        if (!allowsCompression) {
+            return segment.isCompacted();
+        }
+        return part.isCompressed()
+                && (segment.isCompacted()
+                        || part.blocksOf(segment).stream()
+                                .allMatch(block -> block.bytes() <= PACKED_BLOCK_BYTES_MAX));
     }
 
     /** A few of the largest entries at once would exceed what a client may have in flight. */
@@ -358,10 +374,10 @@ final class RestoreRun {
     private void stage(Part part) {
         List<Segment> segments = part.segments();
         long baseOffset = part.snapshot().getLong("base_offset");
-        for (int from = 0; from < segments.size(); from += STAGED_SEGMENTS_MAX) {
+        for (int from = 0; from < segments.size(); ) {
+            int count = countToStage(segments.subList(from, segments.size()));
             List<Segment> some =
-                    segments.subList(
-                            from, Math.min(segments.size(), from + STAGED_SEGMENTS_MAX + 1));
+                    segments.subList(from, Math.min(segments.size(), from + count + 1));
             JsonObject snapshot =
                     new JsonObject(new LinkedHashMap<>(part.snapshot().getMap()))
                             .put("base_offset", baseOffset)
@@ -369,8 +385,19 @@ final class RestoreRun {
                                     "segments",
                                     new JsonArray(some.stream().map(Segment::json).toList()));
             calls.call(step("stage", JsonObject.of("snapshot", snapshot)));
-            baseOffset += some.stream().limit(STAGED_SEGMENTS_MAX).mapToLong(Segment::count).sum();
+            baseOffset += some.stream().limit(count).mapToLong(Segment::count).sum();
+            from += count;
         }
+    }
+
+    private static int countToStage(List<Segment> rest) {
+        int count = 0;
+        for (int parts = 0;
+                count < Math.min(rest.size(), STAGED_SEGMENTS_MAX) && parts < STAGED_PARTS_MAX;
+                count++) {
+            parts += rest.get(count).parts();
+        }
+        return count;
     }
 
     /** A repeated request is refused if the first one succeeded, so the cluster's state decides. */

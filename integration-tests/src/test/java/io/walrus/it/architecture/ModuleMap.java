@@ -57,7 +57,7 @@ final class ModuleMap {
             cli.input               : cli.output protocol report text
             cli.connection          : cli cli.input cli.output client protocol report text
             cli.command             : cli cli.connection cli.input cli.output client internal protocol report text
-            cli.backup              : cli cli.command cli.connection cli.input cli.output client protocol report text
+            cli.backup              : cli cli.command cli.connection cli.input cli.output client internal protocol report text
             cli.cursor              : cli.command cli.connection cli.output client protocol report
             cli.group               : cli.command cli.connection cli.input cli.output client protocol report
             cli.transaction         : cli cli.command cli.connection cli.output protocol report text

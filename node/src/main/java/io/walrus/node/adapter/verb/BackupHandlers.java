@@ -60,10 +60,13 @@ public final class BackupHandlers implements VerbTable.Feature {
         verbs.unrouted(
                 BackupCommand.Restore.class,
                 (it, isPeer) -> restores.step(it.step(), isPeer).thenApply(done -> Reply.ok()));
-        verbs.unrouted(BackupCommand.Load.class, (it, isPeer) -> load(it, 0, isPeer));
+        verbs.unrouted(BackupCommand.Load.class, (it, isPeer) -> load(it, 0, false, isPeer));
         verbs.unrouted(
                 BackupCommand.LoadCompacted.class,
-                (it, isPeer) -> load(it.load(), it.generation(), isPeer));
+                (it, isPeer) -> load(it.load(), it.generation(), true, isPeer));
+        verbs.unrouted(
+                BackupCommand.LoadPacked.class,
+                (it, isPeer) -> load(it.load(), it.generation(), it.compresses(), isPeer));
     }
 
     void pause(TopicMetadata topic, BackupCommand.Pause pause, Call<Reply> call) {
@@ -142,7 +145,8 @@ public final class BackupHandlers implements VerbTable.Feature {
                 .thenApply(digest -> JsonObject.of("sha256", digest));
     }
 
-    private CompletionStage<Reply> load(BackupCommand.Load load, long generation, boolean isPeer) {
+    private CompletionStage<Reply> load(
+            BackupCommand.Load load, long generation, boolean compresses, boolean isPeer) {
         var piece =
                 new Restores.Piece(
                         load.partition(),
@@ -150,6 +154,7 @@ public final class BackupHandlers implements VerbTable.Feature {
                         load.replicas(),
                         load.segment(),
                         generation,
+                        compresses,
                         load.total(),
                         load.offset(),
                         load.entries());

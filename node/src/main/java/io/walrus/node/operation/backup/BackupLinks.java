@@ -84,8 +84,7 @@ final class BackupLinks {
                         piece.total(),
                         piece.offset(),
                         piece.entries());
-        long generation = piece.generation();
-        return ask(node, generation == 0 ? load : new BackupCommand.LoadCompacted(load, generation))
+        return ask(node, load.inForm(piece.generation(), piece.compresses()))
                 .thenApply(reply -> Restores.Loaded.in(jsonIn(reply)));
     }
 

@@ -5,6 +5,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.SegmentMetadata;
@@ -109,6 +110,7 @@ public final class BackupReads {
             cluster.put("transactions", true);
         }
         var json = new JsonObject().put("cluster", cluster).put("partitions", page);
+        json.put("compression", view.featureLevel() >= FeatureLevel.SAFEGUARDS);
         json.putNull("restoring_topics");
         view.restore().ifPresent(pending -> describe(pending, json));
         return json;
@@ -162,7 +164,7 @@ public final class BackupReads {
         if (!isExtended && topic.segments().stream().anyMatch(one -> one.generation() > 0)) {
             throw new RefusedException(
                     ErrorCode.UNSUPPORTED,
-                    "the topic %s is compacted, which this version of 'walrus backup' cannot store; run the backup with the nodes' version of walrus"
+                    "the topic %s is compacted or has merged segments, which this version of 'walrus backup' cannot store; run the backup with the nodes' version of walrus"
                             .formatted(topic.topicName()));
         }
         if (topic.openSegment().isEmpty()

@@ -41,7 +41,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Answers RESTORE, LOAD and LOADX. The node that the client talks to chooses the replicas and
+ * Answers RESTORE and the forms of LOAD. The node that the client talks to chooses the replicas and
  * passes the entries on to them. It keeps no state, so the client can continue on any other node.
  * Any thread may call; nothing blocks.
  */
@@ -54,6 +54,7 @@ public final class Restores {
             int replicas,
             int segment,
             long generation,
+            boolean compresses,
             long total,
             long offset,
             List<Buffer> entries) {}
@@ -252,7 +253,7 @@ public final class Restores {
     }
 
     /**
-     * Answers LOAD and LOADX.
+     * Answers LOAD, LOADX and LOADP.
      *
      * @param isForwarded whether another node has chosen this one as a replica
      */
@@ -272,6 +273,8 @@ public final class Restores {
         }
         if (load.generation() > 0) {
             checkLevel("a compacted topic", view);
+        } else if (load.compresses()) {
+            checkLevel("a compressed segment", view);
         }
     }
 
@@ -297,7 +300,13 @@ public final class Restores {
                         .withGeneration(generation);
         CompletionStage<Long> loaded;
         try {
-            loaded = segments.load(segment, load.total(), load.offset(), load.entries());
+            loaded =
+                    segments.load(
+                            segment,
+                            load.compresses(),
+                            load.total(),
+                            load.offset(),
+                            load.entries());
         } catch (IllegalArgumentException invalid) {
             throw new RefusedException(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage()));
         }

@@ -51,7 +51,7 @@ public enum Lane {
         return switch (command.verb()) {
             case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
             case OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD -> DIRECT;
-            case READGEN, DUMPX, LOADX, PAUSE, PAUSEX, TXOPEN, TXREAD, READZ -> DIRECT;
+            case READGEN, DUMPX, LOADX, LOADP, PAUSE, PAUSEX, TXOPEN, TXREAD, READZ -> DIRECT;
             case CURSCALL -> CURSOR;
             case TXMARK -> MARKER;
             case TXCHECK -> CHECKING;

@@ -2,11 +2,14 @@ package io.walrus.node.segment.replica;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.copy.ProducerScan;
 import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackedWriter;
+import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.protocol.DumpedHoles;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -16,21 +19,32 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the entries of a backup in this node's log, in the same way as a copy from another
- * replica. A compacted segment is written directly in the packed form. Any thread may call; nothing
- * blocks.
+ * replica. A compacted or compressed segment is written directly in the packed form, so it never
+ * needs its uncompressed size on the disk. Any thread may call; nothing blocks.
  */
 public final class RestoredSegments {
 
     private final SegmentStore segments;
-    private final Map<StoredSegment, CompactedLoad> unfinished = new ConcurrentHashMap<>();
+    private final Map<StoredSegment, PackedLoad> unfinished = new ConcurrentHashMap<>();
 
     public RestoredSegments(SegmentStore segments) {
         this.segments = segments;
     }
 
-    /** Frees the memory of the compacted segments that a restore has left unfinished. */
+    /** Discards the packed segments that a restore has left unfinished. */
     public void forgetUnfinished() {
-        unfinished.clear();
+        unfinished.forEach(
+                (segment, load) -> {
+                    if (unfinished.remove(segment, load)) {
+                        // If this fails, the next start deletes the stream.
+                        var unused =
+                                segments.onWorker(
+                                        () -> {
+                                            load.startOver();
+                                            return null;
+                                        });
+                    }
+                });
     }
 
     /**
@@ -42,14 +56,21 @@ public final class RestoredSegments {
      *     total
      */
     public CompletionStage<Long> load(
-            StoredSegment segment, long total, long offset, List<Buffer> entries) {
+            StoredSegment segment,
+            boolean compresses,
+            long total,
+            long offset,
+            List<Buffer> entries) {
         ReplicaStore store = segments.replicas();
         if (store.isSealed(segment)) {
             return CompletableFuture.completedStage(store.count(segment));
         }
         check(segment, total, offset, entries);
-        if (segment.generation() > 0) {
-            CompactedLoad load = unfinished.computeIfAbsent(segment, CompactedLoad::new);
+        boolean shrinks = compresses && segments.packOptions().bytesPerSecond() > 0;
+        if (segment.generation() > 0 || (shrinks && isWorthPacking(segment, total, entries))) {
+            PackedLoad load =
+                    unfinished.computeIfAbsent(
+                            segment, none -> new PackedLoad(segment, compresses));
             return segments.onWorker(() -> load.add(total, offset, entries));
         }
         CompletionStage<Long> last = CompletableFuture.completedStage(0L);
@@ -66,6 +87,14 @@ public final class RestoredSegments {
                                 count < total
                                         ? CompletableFuture.completedStage(count)
                                         : store.seal(segment, total).thenApply(durable -> count));
+    }
+
+    /** A segment that an earlier run began uncompressed is finished that way. */
+    private boolean isWorthPacking(StoredSegment segment, long total, List<Buffer> entries) {
+        return !segments.packed().hasOriginal(segment)
+                && (entries.size() < total
+                        || entries.stream().mapToLong(Buffer::length).sum()
+                                >= segments.packOptions().segmentBytesMin());
     }
 
     private static void check(
@@ -100,16 +129,19 @@ public final class RestoredSegments {
     }
 
     /**
-     * A compacted segment that is being written. It starts again at offset 0 after a failure or a
+     * A packed segment that is being written. It starts again at offset 0 after a failure or a
      * restart. The lock keeps a request apart from its own repetition.
      */
-    private final class CompactedLoad {
+    private final class PackedLoad {
         private final StoredSegment segment;
+        private final boolean compresses;
         private @Nullable PackedWriter writer;
+        private ProducerScan scan = new ProducerScan();
         private long next;
 
-        CompactedLoad(StoredSegment segment) {
+        PackedLoad(StoredSegment segment, boolean compresses) {
             this.segment = segment;
+            this.compresses = compresses;
         }
 
         /** Blocks, and returns the offset at which to continue. */
@@ -122,27 +154,43 @@ public final class RestoredSegments {
                 return next;
             }
             PackedWriter current =
-                    writer == null ? segments.packed().writer(segment, total) : writer;
+                    writer == null ? segments.packed().writer(segment, total, compresses) : writer;
             writer = current;
             try {
                 long at = offset;
                 for (Buffer entry : entries) {
                     if (at >= next && !DumpedHoles.isHole(entry)) {
-                        current.add(at, entry.getLong(0), Payloads.viewOf(entry, Long.BYTES));
+                        ByteBuffer stored = Payloads.viewOf(entry, Long.BYTES);
+                        current.add(at, entry.getLong(0), stored);
+                        if (segment.generation() == 0) {
+                            scan.add(stored);
+                        }
                     }
                     at += DumpedHoles.spanOf(entry);
                 }
                 next = Math.max(next, at);
                 if (next == total) {
+                    if (segment.generation() == 0) {
+                        current.describeOriginal(
+                                0, SegmentSummary.of(scan.table(), segment.number()));
+                    }
                     current.finish();
                     unfinished.remove(segment, this);
                 }
                 return next;
             } catch (RuntimeException failure) {
-                writer = null;
-                next = 0;
-                current.abort();
+                startOver();
                 throw failure;
+            }
+        }
+
+        synchronized void startOver() {
+            PackedWriter abandoned = writer;
+            writer = null;
+            scan = new ProducerScan();
+            next = 0;
+            if (abandoned != null) {
+                abandoned.abort();
             }
         }
     }

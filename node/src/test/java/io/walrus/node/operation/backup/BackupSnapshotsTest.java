@@ -6,6 +6,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.CliResult;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,7 +29,10 @@ import org.junit.jupiter.api.condition.OS;
 /** Several snapshots in one directory, and restores of single topics from them. */
 final class BackupSnapshotsTest extends BackupFixture {
 
-    private static final String LARGE = "x".repeat(100_000);
+    /** Compression saves only half of it. */
+    private static final String LARGE = new BigInteger(400_000, new Random(1)).toString(16);
+
+    private static final String REPEATED = "compressible ".repeat(1_000) + "text";
 
     @Test
     void deletedTopicIsReportedAndCanBeRestoredFromAnEarlierSnapshot() throws IOException {
@@ -126,7 +131,7 @@ final class BackupSnapshotsTest extends BackupFixture {
         Map<Path, String> before = contents(backup);
 
         assertThat(cli("snapshot prune %s --keep-last 2 --dry-run").succeeded().out())
-                .startsWith("Would delete snapshot 1, keep 2 and free 97.");
+                .containsPattern("^Would delete snapshot 1, keep 2 and free [45]\\d\\.\\d KiB");
         assertThat(cli("snapshot prune %s --keep-last 1 --keep-within 1d --yes").succeeded().out())
                 .startsWith("Deleted no snapshot, kept 3");
         assertThat(cli("snapshot delete %s 1 2 3 --yes").failedWith(1)).contains("last snapshot");
@@ -362,7 +367,7 @@ final class BackupSnapshotsTest extends BackupFixture {
                 .hasSameBinaryContentAs(golden.resolve("manifest.jsonl"));
         // Release 0.2.0 refuses a directory with this file before it changes anything.
         assertThat(backup.resolve("manifest.jsonl"))
-                .hasSameBinaryContentAs(resource("/backup-format-2/manifest.jsonl"));
+                .hasSameBinaryContentAs(resource("/backup-format-3/manifest.jsonl"));
         cli("restore %s --snapshot 1 --topic t --as old").succeeded();
         cli("snapshot prune %s --keep-last 1 --yes").succeeded();
         cli("restore %s --topic t --as new").succeeded();
@@ -381,6 +386,56 @@ final class BackupSnapshotsTest extends BackupFixture {
         String manifest = "snapshots/00000001.jsonl";
         assertThat(Files.readAllLines(backup.resolve(manifest)).get(1))
                 .isEqualTo(Files.readAllLines(golden.resolve(manifest)).get(1));
+    }
+
+    @Test
+    void format3IsRestored() throws Exception {
+        source.cli("restore --topic t --as u " + resource("/backup-format-3")).succeeded();
+
+        assertThat(Stream.generate(() -> source.ask("GET u")).limit(3))
+                .containsExactly("OK first", "OK second", "OK " + REPEATED);
+    }
+
+    @Test
+    void directoryKeepsFormat2UntilTheClusterIsUpgraded() throws Exception {
+        Path marker = backup.resolve("manifest.jsonl");
+        try (var old =
+                new BackupCluster(dir.resolve("old"), 1, draft -> draft.initialFeatureLevel = 9)) {
+            old.run("REGISTER t", "PUT t " + REPEATED);
+            old.cli("backup " + backup).succeeded();
+            assertThat(marker).hasSameBinaryContentAs(resource("/backup-format-2/manifest.jsonl"));
+            assertThat(pack(1)).content(StandardCharsets.ISO_8859_1).contains(REPEATED);
+
+            old.run("UPGRADE 10");
+            assertThat(old.cli("backup " + backup).succeeded().out()).contains("(0 bytes new)");
+            old.run("PUT t " + REPEATED);
+            old.cli("backup " + backup).succeeded();
+        }
+        assertThat(Files.size(pack(2))).isLessThan(300);
+        damage(marker, "walrus");
+
+        cli("snapshot prune %s --keep-last 1 --yes").succeeded();
+
+        assertThat(marker).hasSameBinaryContentAs(resource("/backup-format-3/manifest.jsonl"));
+        cli("restore %s --topic t --as u").succeeded();
+        assertThat(source.ask("GET u")).isEqualTo(source.ask("GET u")).isEqualTo("OK " + REPEATED);
+    }
+
+    @Test
+    void compressedBlockIsRepairedAndStaysCompressedWhenItMoves() throws IOException {
+        source.run("PUT t " + REPEATED);
+        backUp();
+        // This is part of the magic number of zstd.
+        damage(pack(1), "(\u00b5/");
+        assertThat(cli("backup %s --verify").failedWith(1)).contains("wrong checksum");
+        source.run("REGISTER big", "PUT big " + LARGE);
+        cli("backup %s --repair").succeeded();
+
+        cli("snapshot delete %s 2 --yes").succeeded();
+
+        assertThat(pack(2)).doesNotExist();
+        assertThat(String.join("", contents(backup).values())).hasSizeLessThan(5_000);
+        cli("backup %s --verify").succeeded();
     }
 
     @Test

@@ -202,6 +202,8 @@ class BackupTest extends BackupFixture {
     @Test
     void interruptedRestoreShowsNothingAndResumesAfterARestart() throws IOException {
         String large = "x".repeat(600_000);
+        // A restart keeps the start of a segment only if it is not being compressed.
+        source.run("CONFIG t compression.type=uncompressed");
         source.run("PUT t " + large, "PUT t " + large, "PUT t " + large);
         backUp().succeeded();
         source.cli("backup " + dir.resolve("other")).succeeded();

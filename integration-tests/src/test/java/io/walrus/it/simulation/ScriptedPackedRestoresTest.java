@@ -1,0 +1,141 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.walrus.cli.backup.BackupCommands;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.Verb;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The form in which a restore stores segments. */
+@SuppressWarnings("NullAway.Init") // JUnit sets the directory.
+final class ScriptedPackedRestoresTest {
+
+    private static final String TOPIC = Script.TOPIC;
+    private static final String COPY = "copy";
+
+    /** Two of these do not fit into one block of a backup. */
+    private static final String LARGE = "x".repeat(300_000);
+
+    private final Timeline time = new Timeline(1, Optional.empty());
+
+    @TempDir Path dir;
+
+    @Test
+    void noReplicaStoresTheUncompressedFormEvenIfOneLosesPower() {
+        run(
+                script -> {
+                    Clients clients = script.clients;
+                    var aborted = new ScriptedProducer(script, "aborted");
+                    aborted.append(TOPIC, "hidden");
+                    aborted.abort();
+                    Reply place = clients.insist(numbered());
+                    script.append(List.of(LARGE, LARGE, LARGE));
+                    script.backUp(dir);
+                    var original = Backups.read(clients, TOPIC);
+                    clients.insist(new Command.Delete(TOPIC));
+                    time.runFor(2_000);
+                    var loads = new AtomicInteger();
+
+                    restore(
+                            script,
+                            TOPIC,
+                            command -> {
+                                for (SegmentStore store : stores(script)) {
+                                    assertThat(store.segments())
+                                            .filteredOn(one -> one.topic().name().equals(TOPIC))
+                                            .noneMatch(store.packed()::hasOriginal);
+                                }
+                                if (command.verb() == Verb.LOADP && loads.incrementAndGet() == 2) {
+                                    script.cluster.machine(2).cutPower();
+                                    script.cluster.machine(2).start();
+                                }
+                            });
+
+                    assertThat(loads).hasValueGreaterThan(3);
+                    StoredSegment first = StoredSegment.of(script.topic(), 1);
+                    assertThat(stores(script))
+                            .hasSize(3)
+                            .allMatch(
+                                    store ->
+                                            Objects.requireNonNull(store.packed().find(first))
+                                                    .summary()
+                                                    .isPresent());
+                    assertThat(Backups.read(clients, TOPIC)).isEqualTo(original);
+                    assertThat(clients.insist(numbered())).isEqualTo(place);
+                });
+    }
+
+    @Test
+    void topicWithoutCompressionStaysUncompressed() {
+        run(
+                script -> {
+                    script.clients.insist(
+                            new ConfigCommand(TOPIC, Map.of("compression.type", "uncompressed")));
+                    script.append(List.of(LARGE));
+                    script.backUp(dir);
+
+                    restore(script, COPY, command -> {});
+
+                    StoredSegment first = StoredSegment.of(copy(script), 1);
+                    assertThat(stores(script))
+                            .allMatch(store -> store.packed().storedBytes(first) > LARGE.length());
+                });
+    }
+
+    private void run(Consumer<Script> steps) {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    steps.accept(script);
+                });
+    }
+
+    private void restore(Script script, String name, Consumer<Command> beforeEach) {
+        Clients clients = script.clients;
+        Function<Command, Future<Reply>> send =
+                command -> {
+                    beforeEach.accept(command);
+                    return clients.connect(script.cluster.machine(1)).send(command);
+                };
+        var commands = new BackupCommands(dir);
+        var result =
+                BlockingClient.start(
+                        clients, send, link -> commands.restore(link, 1, Map.of(TOPIC, name)));
+        assertThat(clients.await(result)).isEqualTo(new BackupCommands.Result(1, ""));
+    }
+
+    private static Command numbered() {
+        return new RecordCommand.Append(
+                TOPIC, 0, 7, 0, List.of(RecordFormat.encode(TopicRecord.of("key", "once"))));
+    }
+
+    private static TopicMetadata copy(Script script) {
+        return script.cluster.consensus.state().topic(COPY).orElseThrow();
+    }
+
+    private static List<SegmentStore> stores(Script script) {
+        return script.cluster.serving().stream().map(node -> node.store()).toList();
+    }
+}
