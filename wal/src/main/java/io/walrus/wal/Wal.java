@@ -328,6 +328,22 @@ public final class Wal implements Closeable {
     }
 
     /**
+     * Checks a part of a topic against the checksums on the disk, including those of its file
+     * headers. Call it repeatedly to find damage in entries that nobody reads. It blocks, maps no
+     * file, and bypasses the page cache where direct I/O is available. It skips the newest entries
+     * while they are only in a write buffer.
+     *
+     * @param bytesMax roughly how many bytes to read. At least one append is checked.
+     * @return the offset at which to continue, which is {@link #endOffset} after the last entry
+     * @throws WalException {@code DAMAGED} if any of the checked bytes are wrong, missing or
+     *     unreadable, which does not stop the log; {@code OUT_OF_RANGE} if the offset is before the
+     *     start of the topic; {@code IO} if a file cannot be opened
+     */
+    public long verify(String topic, long fromOffset, int bytesMax) {
+        return StreamReader.verify(engine.openStream(topic), fromOffset, bytesMax);
+    }
+
+    /**
      * Moves a named cursor forward, creating it if it does not exist. A cursor that is already past
      * the offset stays where it is. When this method returns, the cursor is as durable as the
      * {@link FsyncPolicy} requires.

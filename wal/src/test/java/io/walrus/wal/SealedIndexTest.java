@@ -3,9 +3,11 @@ package io.walrus.wal;
 import static io.walrus.wal.LogOnDisk.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Arrays;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** A sealed topic keeps only a coarse index of its files. */
+/** A sealed topic has no index in memory, so its files are searched. */
 final class SealedIndexTest {
     private static final int ENTRIES = 10_000;
 
@@ -18,6 +20,40 @@ final class SealedIndexTest {
         readBackwards();
         log.closeAndOpen();
         readBackwards();
+        log.wal.close();
+    }
+
+    @Test
+    void firstSeekAfterARestartReadsLittleOfALargeFile() {
+        log.wal.close();
+        var large = new LogOnDisk(FsyncPolicy.none(), Backend.FILE_CHANNEL, 4 << 20);
+        for (int n = 0; n < 5_000; n++) {
+            large.wal.append(TOPIC, new byte[1_000]);
+        }
+        large.wal.seal(TOPIC);
+        large.closeAndOpen();
+        long before = large.disk.calls();
+        assertThat(large.wal.readAt(TOPIC, 4_321, 1)).hasSize(1);
+        assertThat(large.disk.calls() - before).isLessThan(16);
+        large.wal.close();
+    }
+
+    @Test
+    void payloadWithACopyOfItsOwnFileDoesNotMisleadTheSearch() {
+        log.wal.append(TOPIC, new byte[20_000]);
+        log.appendTexts(1, 100);
+        byte[] file = Objects.requireNonNull(log.disk.files().get(log.lastFile()));
+        for (int copy = 0; copy < 3; copy++) {
+            log.wal.append(TOPIC, Arrays.copyOf(file, 8_000));
+        }
+        log.wal.seal(TOPIC);
+        for (int offset = 1; offset < 100; offset += 7) {
+            log.closeAndOpen();
+            assertThat(log.wal.verify(TOPIC, offset, 1 << 20)).isEqualTo(103);
+            assertThat(Setups.textsFrom(log.wal, TOPIC, offset))
+                    .hasSize(103 - offset)
+                    .startsWith(LogOnDisk.text(offset));
+        }
         log.wal.close();
     }
 

@@ -98,6 +98,10 @@ final class RealDiskFile implements DiskFile {
                     break;
                 }
                 total += read;
+                if (bytes.isDirect() && bytes.hasRemaining() && at + read >= file.size()) {
+                    // Direct I/O would refuse another read, since the end is not aligned.
+                    break;
+                }
             }
             return total;
         } catch (IOException failed) {

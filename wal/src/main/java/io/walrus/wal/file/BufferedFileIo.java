@@ -186,6 +186,12 @@ public final class BufferedFileIo implements FileIo {
     }
 
     @Override
+    public int unwrittenFrom() {
+        WriteBuffer current = buffer;
+        return current == null ? Integer.MAX_VALUE : current.unwrittenFrom();
+    }
+
+    @Override
     public boolean hasBuffer() {
         return buffer != null;
     }

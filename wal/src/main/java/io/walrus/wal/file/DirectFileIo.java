@@ -46,7 +46,7 @@ final class DirectFileIo implements FileIo {
     private int end;
 
     private DiskFile file;
-    private int syncedBytes;
+    private volatile int syncedBytes;
     private @Nullable Throwable failure;
 
     DirectFileIo(
@@ -119,6 +119,11 @@ final class DirectFileIo implements FileIo {
     @Override
     public void flushBuffer() throws IOException {
         ordinary.flushBuffer();
+    }
+
+    @Override
+    public int unwrittenFrom() {
+        return image == null ? ordinary.unwrittenFrom() : syncedBytes;
     }
 
     @Override

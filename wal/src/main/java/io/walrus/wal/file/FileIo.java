@@ -101,6 +101,11 @@ public interface FileIo extends Closeable {
     /** A reader's view of the used part of the file. */
     FileView window(StreamFile.Used used) throws IOException;
 
+    /** Frames from this position on may be only in a write buffer. Any thread. */
+    default int unwrittenFrom() {
+        return Integer.MAX_VALUE;
+    }
+
     /** Drops cached reads; called while there are no readers. */
     default void clearReadAhead() {}
 

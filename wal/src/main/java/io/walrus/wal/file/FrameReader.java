@@ -12,9 +12,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds frames in one file by offset. Starts at the nearest position in the index and goes from
- * header to header; at a damaged header it searches for the next whole frame, so that only damaged
- * entries are lost. Not thread-safe; one for each read.
+ * Finds frames in one file by offset. Starts at a position from the index or a {@link FrameSearch},
+ * and goes from header to header; at a damaged header it searches for the next whole frame, so that
+ * only damaged entries are lost. Not thread-safe; one for each read.
  */
 public final class FrameReader {
 
@@ -34,6 +34,9 @@ public final class FrameReader {
     private final CRC32C crc = new CRC32C();
     private final int stream;
     private final int salt;
+
+    /** Whether this reader uses and adds to what other readers have learned about the file. */
+    private final boolean sharesFindings;
 
     /** The file's used bytes when this reader was created; they include every visible entry. */
     private final int end;
@@ -62,11 +65,16 @@ public final class FrameReader {
     private byte @Nullable [] large;
 
     public FrameReader(StreamFile file) throws IOException {
-        this(file, file.bytes().window(file::usedBytes));
+        this(file, file.bytes().window(file::usedBytes), true);
     }
 
-    /** Reads through the given view. */
+    /** Reads through the given view, verifies every frame, and leaves no index behind. */
     public FrameReader(StreamFile file, FileView window) {
+        this(file, window, false);
+    }
+
+    private FrameReader(StreamFile file, FileView window, boolean sharesFindings) {
+        this.sharesFindings = sharesFindings;
         this.file = file;
         this.window = window;
         if (file.header() == null) {
@@ -85,31 +93,53 @@ public final class FrameReader {
      */
     public void seek(long offset) throws IOException {
 
-        StreamFile.FrameStart last = file.lastRead();
         SharedFrames shared = file.shared();
         if (shared != null) {
             SharedFrames.Slot slot = shared.slotOf(offset);
-            position = slot.position();
-            firstOffset = slot.firstOffset();
-        } else if (last != null && last.offset() <= offset && offset <= last.endOffset()) {
-            position = last.position();
-            firstOffset = last.offset();
-        } else {
-            SparseIndex index = offset == file.header().firstOffset() ? null : index();
-            int slot = index == null ? -1 : index.floor(offset);
-            position = slot < 0 ? FileHeader.BYTES : index.position(slot);
-            firstOffset = slot < 0 ? file.header().firstOffset() : index.offset(slot);
+            seekFrom(slot.position(), slot.firstOffset(), offset);
+        } else if (!seekByGuess(offset)) {
+            seekByIndex(offset);
         }
-        previousPosition = -1;
-        hopTo(offset);
     }
 
-    /** A reader that goes through a file from its start never needs it. */
-    private SparseIndex index() throws IOException {
-        if (!file.isIndexed()) {
-            IndexBuilder.build(file);
+    private boolean seekByGuess(long offset) throws IOException {
+        StreamFile.FrameStart near = file.lastRead();
+        if (near == null || offset < near.offset() || near.endOffset() < offset) {
+            near =
+                    file.index() == null
+                            ? new FrameSearch(window, file.header(), end).floor(offset)
+                            : null;
         }
-        return file.index();
+        if (near == null) {
+            return false;
+        }
+        try {
+            seekFrom(near.position(), near.offset(), offset);
+            return true;
+        } catch (WalException damagedOrMisled) {
+            return false;
+        }
+    }
+
+    private void seekByIndex(long offset) throws IOException {
+        SparseIndex index = file.index();
+        if (index == null && sharesFindings) {
+            index = IndexBuilder.build(file, window);
+            file.index(index);
+        }
+        int slot = index == null ? -1 : index.floor(offset);
+        if (slot < 0) {
+            seekFrom(FileHeader.BYTES, file.header().firstOffset(), offset);
+        } else {
+            seekFrom(index.position(slot), index.offset(slot), offset);
+        }
+    }
+
+    private void seekFrom(int framePosition, long frameOffset, long offset) throws IOException {
+        position = framePosition;
+        firstOffset = frameOffset;
+        previousPosition = -1;
+        hopTo(offset);
     }
 
     /** Lets the next read of the file start at this frame, which must be verified. */
@@ -190,10 +220,9 @@ public final class FrameReader {
             return false;
         }
         hop();
-        if (!here(firstOffset)) {
-            resync(firstOffset);
-        } else if (!isVerified()) {
-            searchFrom(position, firstOffset, firstOffset);
+        if (!here(firstOffset) || !isVerified()) {
+            // This reports the damage, unless a guess has led this reader into a payload.
+            seek(firstOffset);
         }
         return true;
     }
@@ -300,7 +329,7 @@ public final class FrameReader {
 
     /** Verifies the checksum of this frame. */
     private boolean isVerified() throws IOException {
-        boolean isLargeBatch = count > 1 && frameBytes > ALWAYS_VERIFIED_BYTES;
+        boolean isLargeBatch = sharesFindings && count > 1 && frameBytes > ALWAYS_VERIFIED_BYTES;
         if (isLargeBatch && file.wasJustVerified(position)) {
             return true;
         }

@@ -3,31 +3,21 @@ package io.walrus.wal.file;
 import io.walrus.wal.WalException;
 import java.io.IOException;
 
-/** Learns where the frames of a file are that was written before this log was opened. */
+/** Indexes a file in which a {@link FrameSearch} has failed, usually because of damage. */
 final class IndexBuilder {
-
     private IndexBuilder() {}
 
-    /** Walks the file once; threads that come meanwhile wait. */
-    static void build(StreamFile file) throws IOException {
-        synchronized (file) {
-            if (file.isIndexed()) {
-                return;
-            }
-            try {
-                walk(file);
-            } catch (WalException damagedToTheEnd) {
-                // A read of an offset after this position reports the damage.
-            }
-            file.indexed();
+    static SparseIndex build(StreamFile file, FileView window) throws IOException {
+        var index = new SparseIndex();
+        try {
+            var reader = new FrameReader(file, window);
+            reader.seekFirst();
+            do {
+                index.offer(reader.firstOffset(), reader.position());
+            } while (reader.nextWhole());
+        } catch (WalException damagedToTheEnd) {
+            // A read of an offset after this position reports the damage.
         }
-    }
-
-    private static void walk(StreamFile file) throws IOException {
-        var reader = new FrameReader(file);
-        reader.seekFirst();
-        do {
-            file.index().offer(reader.firstOffset(), reader.position());
-        } while (reader.nextWhole());
+        return index;
     }
 }

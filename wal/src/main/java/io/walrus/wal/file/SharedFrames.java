@@ -217,6 +217,41 @@ public final class SharedFrames implements FileIo {
         return slot(row);
     }
 
+    /** Returns null if the record is lost or its file has been deleted. */
+    @Nullable StreamFile fileOf(Slot slot) {
+        SharedFiles.Usage usage = files.find(slot.fileId());
+        return usage == null ? null : usage.file();
+    }
+
+    /** Reads a record through a view of its file. Returns null if it is lost or damaged. */
+    @Nullable Stored storedIn(StreamFile file, FileView from, Slot slot, CRC32C crc)
+            throws IOException {
+        int frameBytes = from.wholeFrameBytes(file, slot.filePosition(), crc);
+        int bodyAt = FrameFormat.HEADER_BYTES + SharedRecord.BYTES;
+        if (frameBytes < bodyAt) {
+            return null;
+        }
+        int at = slot.filePosition() - from.base;
+        var record = SharedRecord.read(from.bytes, at + FrameFormat.HEADER_BYTES);
+        boolean isExpected =
+                record.streamId() == streamId
+                        && record.firstOffset() == slot.firstOffset()
+                        && !record.has(SharedRecord.LOST);
+        return isExpected
+                ? new Stored(record, from.bytes.slice(at + bodyAt, frameBytes - bodyAt))
+                : null;
+    }
+
+    WalException damaged(Slot slot) {
+        StreamFile file = fileOf(slot);
+        return new WalException(
+                WalException.Kind.DAMAGED,
+                "entry %d is damaged".formatted(slot.firstOffset()),
+                file == null ? dir : file.path(),
+                slot.filePosition(),
+                null);
+    }
+
     /** Returns a reader for one thread. */
     public View view() {
         return new View();
@@ -305,13 +340,7 @@ public final class SharedFrames implements FileIo {
         public ByteBuffer frame(Slot slot) throws IOException {
             Stored stored = stored(slot);
             if (stored == null) {
-                SharedFiles.Usage file = files.find(slot.fileId());
-                throw new WalException(
-                        WalException.Kind.DAMAGED,
-                        "entry %d is damaged".formatted(slot.firstOffset()),
-                        file == null ? dir : file.file().path(),
-                        slot.filePosition(),
-                        null);
+                throw damaged(slot);
             }
             int bodyBytes = stored.body().remaining();
             ByteBuffer frame = LittleEndian.allocate(FrameFormat.HEADER_BYTES + bodyBytes);
@@ -338,25 +367,11 @@ public final class SharedFrames implements FileIo {
             if (slot.fileId() == NO_FILE) {
                 return null;
             }
-            SharedFiles.Usage usage = files.find(slot.fileId());
-            if (usage == null) {
+            StreamFile file = fileOf(slot);
+            if (file == null) {
                 throw new NoSuchFileException(dir.toString(), null, "the file was deleted");
             }
-            FileView from = viewOf(usage.file());
-            int frameBytes = from.wholeFrameBytes(usage.file(), slot.filePosition(), crc);
-            int bodyAt = FrameFormat.HEADER_BYTES + SharedRecord.BYTES;
-            if (frameBytes < bodyAt) {
-                return null;
-            }
-            int at = slot.filePosition() - from.base;
-            var record = SharedRecord.read(from.bytes, at + FrameFormat.HEADER_BYTES);
-            boolean isExpected =
-                    record.streamId() == streamId
-                            && record.firstOffset() == slot.firstOffset()
-                            && !record.has(SharedRecord.LOST);
-            return isExpected
-                    ? new Stored(record, from.bytes.slice(at + bodyAt, frameBytes - bodyAt))
-                    : null;
+            return storedIn(file, viewOf(file), slot, crc);
         }
 
         private FileView viewOf(StreamFile file) throws IOException {

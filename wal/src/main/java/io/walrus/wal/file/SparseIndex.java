@@ -11,10 +11,6 @@ public final class SparseIndex {
 
     static final int STRIDE_BYTES = 4 << 10;
 
-    /** An idle GiB then takes 100 KiB of heap instead of 3 MiB, and a seek reads more headers. */
-    static final int COARSE_STRIDE_BYTES = 128 << 10;
-
-    private final int strideBytes;
     private volatile Slots slots = new Slots(new long[4], new int[4]);
     private volatile int size;
 
@@ -23,27 +19,10 @@ public final class SparseIndex {
 
     private record Slots(long[] offsets, int[] positions) {}
 
-    public SparseIndex() {
-        this(STRIDE_BYTES);
-    }
-
-    private SparseIndex(int strideBytes) {
-        this.strideBytes = strideBytes;
-    }
-
-    /** Returns a smaller index of the same frames. No writer may run. */
-    SparseIndex coarse() {
-        var coarse = new SparseIndex(COARSE_STRIDE_BYTES);
-        for (int slot = 0; slot < size; slot++) {
-            coarse.offer(offset(slot), position(slot));
-        }
-        return coarse;
-    }
-
     /** Adds a frame if it is far enough from the last one that was added. */
     public void offer(long offset, int position) {
         int at = size;
-        if (at > 0 && position - lastPosition < strideBytes) {
+        if (at > 0 && position - lastPosition < STRIDE_BYTES) {
             return;
         }
         Slots now = slots;

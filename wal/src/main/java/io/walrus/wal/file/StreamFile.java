@@ -40,13 +40,13 @@ public final class StreamFile {
     private final int seq;
     private final int sizeBytes;
     private final FileIo bytes;
-    private volatile SparseIndex index = new SparseIndex();
+    private volatile @Nullable SparseIndex index;
     private volatile FileHeader header;
     private volatile int usedBytes;
     private volatile int syncedBytes;
     private volatile int durableBytes;
     private volatile boolean dirty;
-    private volatile boolean indexed;
+
     private volatile Verified lastVerified = new Verified(-1, 0);
 
     /** Shared by readers without a lock: any frame that one of them has put here is valid. */
@@ -121,7 +121,7 @@ public final class StreamFile {
         usedBytes = FileHeader.BYTES;
         durableBytes = FileHeader.BYTES;
         endOffset = begun.firstOffset();
-        indexed = true;
+        index = new SparseIndex();
         nameDirty = true;
     }
 
@@ -251,7 +251,6 @@ public final class StreamFile {
     public void foundIndexed(FileHeader read, int usedUpTo, int mark, long nextOffset) {
         found(read, usedUpTo, mark);
         endOffset = nextOffset;
-        indexed = true;
     }
 
     /** Whether deleting this file frees more space than a new first file would take. */
@@ -275,7 +274,10 @@ public final class StreamFile {
 
     /** A frame was written. */
     public void appended(long firstOffset, int count, int end) {
-        index.offer(firstOffset, usedBytes);
+        SparseIndex known = index;
+        if (known != null) {
+            known.offer(firstOffset, usedBytes);
+        }
         endOffset = firstOffset + count;
         USED_BYTES.lazySet(this, end);
     }
@@ -329,13 +331,13 @@ public final class StreamFile {
         return bytes;
     }
 
-    public SparseIndex index() {
+    /** Only the newest files of an unsealed stream, and damaged files, have an index in memory. */
+    @Nullable SparseIndex index() {
         return index;
     }
 
-    /** Saves memory once the stream is sealed. The monitor excludes {@link IndexBuilder}. */
-    public synchronized void coarsenIndex() {
-        index = index.coarse();
+    public void index(@Nullable SparseIndex value) {
+        index = value;
     }
 
     /** Offset of its first entry; if its header is damaged, an estimate from the file before it. */
@@ -385,6 +387,11 @@ public final class StreamFile {
         return usedBytes;
     }
 
+    /** Frames from this position on may be only in a write buffer. */
+    int unwrittenFrom() {
+        return bytes.unwrittenFrom();
+    }
+
     public int durableBytes() {
         return durableBytes;
     }
@@ -402,14 +409,6 @@ public final class StreamFile {
 
     public void dirty(boolean value) {
         dirty = value;
-    }
-
-    boolean isIndexed() {
-        return indexed;
-    }
-
-    void indexed() {
-        indexed = true;
     }
 
     public boolean isNameDirty() {

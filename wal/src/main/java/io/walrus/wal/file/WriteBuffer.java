@@ -15,7 +15,7 @@ final class WriteBuffer {
     private final ByteBuffer bytes;
     private final int base;
     private int filled;
-    private int written;
+    private volatile int written;
 
     /**
      * @param base position in the file of its first byte

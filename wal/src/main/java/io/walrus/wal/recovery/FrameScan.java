@@ -69,7 +69,8 @@ public final class FrameScan {
         this.header = found.header();
         this.fileBytes = found.bytes();
         this.mark = found.mark();
-        this.index = found.file().index();
+        this.index = new SparseIndex();
+        found.file().index(index);
         this.nextOffset = header.firstOffset();
         this.timestampMillis = header.createdMillis();
     }

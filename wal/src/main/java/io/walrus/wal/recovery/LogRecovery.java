@@ -137,7 +137,7 @@ public final class LogRecovery {
                 found.stopped());
         stream.chain().found(found.chain(), found.highestSeq());
         if (stream.isSealRecorded()) {
-            stream.chain().coarsenIndexes();
+            stream.chain().dropIndexes();
         }
         return stream;
     }

@@ -3,6 +3,7 @@ package io.walrus.wal.stream;
 import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.WalException;
+import io.walrus.wal.file.FileVerifier;
 import io.walrus.wal.file.FrameReader;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
@@ -117,13 +118,37 @@ public final class EntryReader {
         return false;
     }
 
-    private boolean nextFile() throws IOException {
+    /**
+     * Checks stored entries instead of reading them, and returns the offset at which to continue.
+     */
+    long verify(int bytesMax) {
+        try (FileVerifier verifier = stream.verifier(bytesMax)) {
+            while (next < end && verifier.hasBudget()) {
+                StreamFile file = enterFile();
+                next = verifier.verify(file, next, fileEnd);
+            }
+            return next;
+        } catch (IOException failed) {
+            throw explained(failed);
+        } catch (WalException damaged) {
+            // A file that was removed on purpose is not damaged.
+            stream.requireOpen();
+            requireInRange();
+            throw damaged;
+        }
+    }
+
+    private StreamFile enterFile() {
         if (files.length == 0) {
             throw missing();
         }
         int at = fileOf(files, next);
         fileEnd = at + 1 < files.length ? Math.min(end, files[at + 1].firstOffset()) : end;
-        frame = new FrameReader(files[at]);
+        return files[at];
+    }
+
+    private boolean nextFile() throws IOException {
+        frame = new FrameReader(enterFile());
         frame.seek(next);
         return true;
     }

@@ -27,6 +27,9 @@ public final class FileChain {
     private static final int RESERVED_FILE_BYTES_MAX = 64 << 10;
     private static final StreamFile[] NONE = {};
 
+    /** The newest files keep an index, so that reading recent entries touches no old pages. */
+    private static final int INDEXED_FILES = 2;
+
     /**
      * Retention deletes whole files, so a file ends once it holds this fraction of a limit.
      * Otherwise one file could fill the disk and never become eligible.
@@ -140,6 +143,9 @@ public final class FileChain {
     /** Sets the files that recovery found. */
     public void found(StreamFile[] found, int highestSeq) {
         files = found;
+        for (int at = 0; at < found.length - INDEXED_FILES; at++) {
+            found[at].index(null);
+        }
         lastSeq = highestSeq;
     }
 
@@ -234,6 +240,9 @@ public final class FileChain {
         StreamFile[] longer = Arrays.copyOf(files, files.length + 1);
         longer[files.length] = made;
         files = longer;
+        if (longer.length > INDEXED_FILES) {
+            longer[longer.length - 1 - INDEXED_FILES].index(null);
+        }
         if (last != null) {
             engine.preparer().execute(() -> trim(last));
         }
@@ -372,9 +381,9 @@ public final class FileChain {
         return Arrays.copyOf(now, count);
     }
 
-    /** The stream is sealed: releases preallocated space, and most of the indexes. */
+    /** The stream is sealed: releases preallocated space, and the indexes. */
     public void finish() throws IOException {
-        coarsenIndexes();
+        dropIndexes();
         discardAhead();
         StreamFile last = last();
         if (last != null) {
@@ -385,8 +394,8 @@ public final class FileChain {
     }
 
     /** Call it only for a sealed stream. */
-    public void coarsenIndexes() {
-        Arrays.stream(files).forEach(StreamFile::coarsenIndex);
+    public void dropIndexes() {
+        Arrays.stream(files).forEach(file -> file.index(null));
     }
 
     /** Deletes the directory of a stream that the catalogue does not have. */

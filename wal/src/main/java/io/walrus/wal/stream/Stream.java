@@ -4,6 +4,7 @@ import io.walrus.wal.WalException;
 import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.file.FileIo;
+import io.walrus.wal.file.FileVerifier;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.JournalRecord;
@@ -473,6 +474,10 @@ public final class Stream implements FileIo.Ends {
      */
     public long firstDatedOffset() {
         return firstDatedOffset;
+    }
+
+    FileVerifier verifier(int bytesMax) {
+        return new FileVerifier(engine.disk(), engine.files(), bytesMax);
     }
 
     LogClock clock() {

@@ -61,6 +61,11 @@ public final class StreamReader {
         return read(stream, offset, maxBytes, ENTRIES_MAX, true);
     }
 
+    /** See {@link io.walrus.wal.Wal#verify}. */
+    public static long verify(Stream stream, long offset, int bytesMax) {
+        return new EntryReader(stream, offset).verify(bytesMax);
+    }
+
     private static List<Entry> read(
             Stream stream, long offset, int maxBytes, int maxEntries, boolean isWhole) {
         var from = new EntryReader(stream, offset);

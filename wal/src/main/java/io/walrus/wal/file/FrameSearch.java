@@ -1,0 +1,92 @@
+package io.walrus.wal.file;
+
+import io.walrus.wal.format.FileHeader;
+import io.walrus.wal.format.FrameFormat;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a frame by binary search in its file. Frames are aligned and in order, and each header has
+ * its offset and the file's salt, so a file is its own index and the page cache is its cache.
+ *
+ * <p>The result is a guess, because a header may be damaged, and a payload may contain a copy of
+ * earlier frames of the same file. {@link FrameReader} therefore verifies what it reads, and walks
+ * the file from its start before it reports damage.
+ */
+final class FrameSearch {
+    /**
+     * A probe reads half a frame on average, so it is cheaper to skip this many by their lengths.
+     */
+    private static final int HOPS_MAX = 16;
+
+    private final FileView window;
+    private final FileHeader header;
+    private final int end;
+
+    FrameSearch(FileView window, FileHeader header, int end) {
+        this.window = window;
+        this.header = header;
+        this.end = end;
+    }
+
+    /** Returns a frame at or shortly before an offset, or null if the file must be walked. */
+    StreamFile.@Nullable FrameStart floor(long offset) throws IOException {
+        if (!isHeader(FileHeader.BYTES)) {
+            return null;
+        }
+        StreamFile.FrameStart low = loadedFrame(FileHeader.BYTES);
+        int lowBytes = loadedBytes(FileHeader.BYTES);
+        int high = end;
+        while (low.endOffset() <= offset
+                && high - low.position() - lowBytes > SparseIndex.STRIDE_BYTES) {
+            int range = high - low.position();
+            int probe =
+                    low.position()
+                            + (range / HOPS_MAX <= lowBytes
+                                    ? lowBytes
+                                    : FrameFormat.padded(range / 2));
+            int at = nextHeader(probe, high);
+            if (at < high && FrameFormat.salt(window.bytes, at - window.base) != header.salt()) {
+                // Skipping it would let a payload of forged frames try one salt after another.
+                return null;
+            }
+            if (at < high && FrameFormat.firstOffset(window.bytes, at - window.base) <= offset) {
+                low = loadedFrame(at);
+                lowBytes = loadedBytes(at);
+            } else {
+                high = probe;
+            }
+        }
+        return low;
+    }
+
+    private int nextHeader(int from, int to) throws IOException {
+        int at = from;
+        while (at < to && !isHeader(at)) {
+            at += FrameFormat.ALIGNMENT;
+        }
+        return at;
+    }
+
+    /** Accepts any salt. The header is loaded afterwards. */
+    private boolean isHeader(int at) throws IOException {
+        return at <= end - FrameFormat.HEADER_BYTES
+                && window.load(at, FrameFormat.HEADER_BYTES)
+                && FrameFormat.looksLikeFrame(
+                        window.bytes,
+                        at - window.base,
+                        end - at,
+                        (int) header.streamId(),
+                        FrameFormat.salt(window.bytes, at - window.base));
+    }
+
+    private StreamFile.FrameStart loadedFrame(int at) {
+        long first = FrameFormat.firstOffset(window.bytes, at - window.base);
+        return new StreamFile.FrameStart(
+                first, first + FrameFormat.count(window.bytes, at - window.base), at);
+    }
+
+    private int loadedBytes(int at) {
+        return FrameFormat.padded(FrameFormat.frameBytes(window.bytes, at - window.base));
+    }
+}
