@@ -6,7 +6,9 @@ import static org.apache.kafka.common.protocol.Errors.OUT_OF_ORDER_SEQUENCE_NUMB
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.storage.format.ProducerEpoch;
+import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
@@ -58,6 +60,32 @@ final class ScriptedEpochsTest {
                     assertThat(client.send(1, 3, 1)).containsExactly(OUT_OF_ORDER_SEQUENCE_NUMBER);
                     assertThat(client.send(1, 2, 1)).containsExactly(NONE);
                     assertThat(client.stored()).containsExactly("0.0", "1.0", "2.0", "2.1");
+                });
+    }
+
+    /** The native producer's id has the form of an epoch, so only the header tells them apart. */
+    @ParameterizedTest
+    @ValueSource(ints = {FeatureLevel.RECOVERY, FeatureLevel.SAFEGUARDS})
+    void followersKeepFewBatchesOfKafkaProducersOnceTheLogMayMarkThem(int level) {
+        run(
+                client -> {
+                    client.script.cluster.levels.upgrade(level);
+                    for (int sequence = 0; sequence < 20; sequence++) {
+                        assertThat(client.send(sequence % 3 + 1, 1, sequence)).containsOnly(NONE);
+                        client.append(client.script.cluster.machine(1), 0, sequence);
+                    }
+                    client.script.cluster.machine(client.leader()).cutPower();
+                    time.runFor(4_000);
+
+                    assertThat(client.send(client.leader(), 1, 15, 16, 17, 18, 19))
+                            .containsOnly(NONE);
+                    assertThat(
+                                    ProducerHistory.checkpointOf(
+                                                    client.partition().records.metadata())
+                                            .producers()
+                                            .values())
+                            .extracting(producer -> producer.runs().size())
+                            .containsExactly(20, level < FeatureLevel.SAFEGUARDS ? 20 : 5);
                 });
     }
 

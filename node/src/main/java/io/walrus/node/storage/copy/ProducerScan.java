@@ -18,9 +18,8 @@ public final class ProducerScan {
     private long end;
 
     /** The latest entries, whose numbers are consecutive; they are not in the table yet. */
-    private long producer = ProducerSequence.NONE.producer();
+    private ProducerSequence first = ProducerSequence.NONE;
 
-    private long nextSequence;
     private int count;
     private long transaction;
 
@@ -59,15 +58,15 @@ public final class ProducerScan {
         ProducerSequence mark = EntryHeader.markOf(end, stored);
         long number =
                 EntryHeader.isTransactional(stored) ? EntryHeader.transactionOf(end, stored) : 0;
-        if (mark.producer() != producer
+        if (mark.producer() != first.producer()
+                || mark.origin() != first.origin()
                 || number != transaction
-                || mark.sequence() != nextSequence
+                || mark.sequence() != first.sequence() + count
                 || count > Integer.MAX_VALUE - entries) {
             endRun();
         }
         if (!mark.isNone()) {
-            producer = mark.producer();
-            nextSequence = mark.sequence() + entries;
+            first = count == 0 ? mark : first;
             transaction = number;
             count += entries;
         } else if (number != 0) {
@@ -83,11 +82,9 @@ public final class ProducerScan {
 
     private void endRun() {
         if (count > 0) {
-            table.stored(
-                    table.begin(new ProducerSequence(producer, nextSequence - count), count),
-                    end - count);
+            table.stored(table.begin(first, count), end - count);
             if (transaction != 0) {
-                table.storedIn(transaction, producer, end - count, count);
+                table.storedIn(transaction, first.producer(), end - count, count);
             }
             count = 0;
         }

@@ -1,6 +1,7 @@
 package io.walrus.node.storage.format;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.storage.format.ProducerSequence.Origin;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -25,6 +26,9 @@ import java.nio.ByteOrder;
  * <p>Kind 8 is a placeholder, which has no payload. Kinds 16 to 19 and 23 are kinds 0 to 3 and 7
  * for a {@link StoredBatch}.
  *
+ * <p>The highest bit of the producer is set for a Kafka producer outside a transaction. Within one,
+ * every producer follows Kafka's rules.
+ *
  * <p>A payload whose buffer has enough space in front of its position is not copied.
  */
 public final class EntryHeader {
@@ -41,6 +45,8 @@ public final class EntryHeader {
 
     static final byte PLACEHOLDER = 8;
     static final byte BATCH = 16;
+
+    private static final long KAFKA_BIT = Long.MIN_VALUE;
 
     private EntryHeader() {}
 
@@ -66,8 +72,9 @@ public final class EntryHeader {
         if (mark.isNone()) {
             wrapped.put(at, (byte) form);
         } else {
+            long kafkaBit = mark.isKafka() && transaction == 0 ? KAFKA_BIT : 0;
             wrapped.put(at, (byte) (form | NUMBERED))
-                    .putLong(at + KIND_BYTES, mark.producer())
+                    .putLong(at + KIND_BYTES, mark.producer() | kafkaBit)
                     .putLong(at + KIND_BYTES + Long.BYTES, mark.sequence() + ahead);
         }
         return transaction == 0 ? wrapped : wrapped.putLong(at + head - Long.BYTES, transaction);
@@ -150,10 +157,16 @@ public final class EntryHeader {
     }
 
     public static ProducerSequence markOf(long offset, ByteBuffer stored) {
+        if ((kind(offset, stored) & NUMBERED) == 0) {
+            return ProducerSequence.NONE;
+        }
         int at = stored.position() + KIND_BYTES;
-        return (kind(offset, stored) & NUMBERED) == 0
-                ? ProducerSequence.NONE
-                : new ProducerSequence(bigEndian(stored, at), bigEndian(stored, at + Long.BYTES));
+        long producer = bigEndian(stored, at);
+        boolean isKafka = (producer & KAFKA_BIT) != 0 || isTransactional(stored);
+        return new ProducerSequence(
+                producer & ~KAFKA_BIT,
+                bigEndian(stored, at + Long.BYTES),
+                isKafka ? Origin.KAFKA : Origin.NATIVE);
     }
 
     /** The log's own buffers, which a visitor sees, may be little-endian. */

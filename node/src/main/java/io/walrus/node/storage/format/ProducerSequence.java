@@ -7,7 +7,8 @@ package io.walrus.node.storage.format;
  * @param producer an id that the producer has drawn at random, from 0, or a packed {@link
  *     ProducerEpoch}
  * @param sequence from 0, one more for each entry
- * @param origin determines how the leader checks the number; it is not stored
+ * @param origin determines how the leader checks the number; the log stores only whether it is
+ *     Kafka's
  */
 public record ProducerSequence(long producer, long sequence, Origin origin) {
 

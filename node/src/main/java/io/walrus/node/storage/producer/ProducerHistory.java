@@ -48,6 +48,12 @@ public record ProducerHistory(
     /** Stands in for the time while a node cannot trust its clock. */
     public static final long UNDATED = Long.MAX_VALUE;
 
+    /**
+     * The history of a single segment has no times. This value in place of one marks a Kafka
+     * producer, in a way that earlier releases ignore.
+     */
+    static final long KAFKA_IN_SEGMENT = 1;
+
     /** Entries with consecutive sequence numbers at consecutive offsets: one batch or more. */
     public record Run(long sequence, int count, int segment, long offset) {
         public long end() {
@@ -235,11 +241,13 @@ public record ProducerHistory(
     public ProducerHistory with(int segment, ProducerHistory ofSegment, long nowMillis) {
         var merged = new HashMap<>(producers);
         ofSegment.producers.forEach(
-                (id, added) ->
-                        merged.merge(
-                                id,
-                                new Producer(nowMillis, added.forgottenEnd(), added.runs()),
-                                Producer::plus));
+                (id, added) -> {
+                    var dated = new Producer(nowMillis, added.forgottenEnd(), added.runs());
+                    Producer all = merged.merge(id, dated, Producer::plus);
+                    if (added.seenMillis() == KAFKA_IN_SEGMENT) {
+                        merged.put(id, all.keeping(RUNS_MIN));
+                    }
+                });
         var next = new ProducerHistory(merged, hasForgotten, lostSegment, unreadBut(segment));
         return ofSegment.hasForgotten ? next.withLost(segment) : next;
     }

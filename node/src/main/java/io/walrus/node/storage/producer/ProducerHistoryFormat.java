@@ -25,7 +25,8 @@ import java.util.Map;
  * is its gap plus the end of the previous run, or plus the forgotten end for the first run.
  *
  * <p>A run is a range of consecutive sequence numbers at consecutive offsets. A producer counts as
- * seen at the greatest possible time until a node with a confirmed clock dates it.
+ * seen at the greatest possible time until a node with a confirmed clock dates it. In the history
+ * of a single segment, that field is 1 for a Kafka producer and otherwise 0.
  */
 public final class ProducerHistoryFormat {
 

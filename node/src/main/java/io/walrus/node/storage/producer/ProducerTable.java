@@ -88,6 +88,7 @@ public final class ProducerTable {
         private long next;
         private long forgottenEnd;
         private long undoneStart = Long.MAX_VALUE;
+        private boolean isKafka;
 
         Run holding(long sequence) {
             for (Iterator<Run> last = runs.descendingIterator(); last.hasNext(); ) {
@@ -274,6 +275,7 @@ public final class ProducerTable {
         var run = new Run(first.sequence(), count);
         line.runs.addLast(run);
         line.next = run.end();
+        line.isKafka = first.isKafka();
         // One run more than a producer needs, because the log may still refuse the last one.
         while (isOld(line.runs.peekFirst(), line, first, keepsBatches)
                 && line.runs.size() > (keepsBatches ? ProducerHistory.RUNS_MIN + 1 : 1)) {
@@ -376,8 +378,9 @@ public final class ProducerTable {
                                                     run.sequence, run.count, segment, run.offset))
                             .toList();
             if (!runs.isEmpty()) {
+                long kind = line.isKafka ? ProducerHistory.KAFKA_IN_SEGMENT : 0;
                 producers.put(
-                        one.getKey(), new ProducerHistory.Producer(0, line.forgottenEnd, runs));
+                        one.getKey(), new ProducerHistory.Producer(kind, line.forgottenEnd, runs));
             }
         }
         return Optional.of(new ProducerHistory(producers, false, 0, List.of()));

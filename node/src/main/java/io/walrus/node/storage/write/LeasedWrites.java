@@ -1,6 +1,7 @@
 package io.walrus.node.storage.write;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.lease.LeaseGate;
 import io.walrus.metadata.lease.LeaseHolder;
@@ -34,6 +35,11 @@ public record LeasedWrites(
     @Override
     public SegmentLimits limitsOf(SegmentId segment) {
         return view.get().topic(segment.topic()).map(SegmentLimits::of).orElse(SegmentLimits.NONE);
+    }
+
+    @Override
+    public boolean marksKafkaProducers() {
+        return view.get().featureLevel() >= FeatureLevel.SAFEGUARDS;
     }
 
     /** The deadline is read before the view, so that an old view never meets a newer lease. */

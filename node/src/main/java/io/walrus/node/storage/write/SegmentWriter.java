@@ -508,7 +508,7 @@ public final class SegmentWriter {
                 // The first append creates the stream, which may block.
                 return null;
             }
-            List<ByteBuffer> entries = write.entries();
+            List<ByteBuffer> entries = write.entries(gate.marksKafkaProducers());
             Instant now = Instant.ofEpochMilli(clock.latestMillis());
             CompletionStage<Long> stored =
                     mayWait

@@ -6,6 +6,7 @@ import io.walrus.node.storage.engine.AppendOutcome.Appended;
 import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.format.ProducerSequence.Origin;
 import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
@@ -84,11 +85,12 @@ final class WriteBatch {
     }
 
     /** The entries as the log keeps them. */
-    List<ByteBuffer> entries() {
+    List<ByteBuffer> entries(boolean marksKafkaProducers) {
         var all = new ArrayList<ByteBuffer>(size);
         for (int at = 0; at < appends.size(); at++) {
             AppendRequest request = appends.get(at).request;
-            ProducerSequence first = firsts.get(at);
+            ProducerSequence first =
+                    marksKafkaProducers ? firsts.get(at) : firsts.get(at).from(Origin.NATIVE);
             long transaction = request.transactionNumber();
             int count = Math.min(capacity - all.size(), request.count());
             if (request.payloads() instanceof BatchPayloads whole

@@ -32,6 +32,11 @@ public interface WriteGate {
         return SegmentLimits.NONE;
     }
 
+    /** Whether every member can read a header that marks its producer as Kafka's. */
+    default boolean marksKafkaProducers() {
+        return false;
+    }
+
     /** Returns this gate with each refusal reported as a fenced write. */
     default WriteGate observed(StorageObserver observer) {
         WriteGate gate = this;
@@ -53,6 +58,11 @@ public interface WriteGate {
             @Override
             public SegmentLimits limitsOf(SegmentId segment) {
                 return gate.limitsOf(segment);
+            }
+
+            @Override
+            public boolean marksKafkaProducers() {
+                return gate.marksKafkaProducers();
             }
         };
     }

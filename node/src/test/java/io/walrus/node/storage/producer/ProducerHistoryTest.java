@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.node.storage.Golden;
 import io.walrus.node.storage.engine.StorageObserver;
+import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.producer.ProducerHistory.Producer;
 import io.walrus.node.storage.producer.ProducerHistory.Run;
@@ -68,6 +69,23 @@ class ProducerHistoryTest {
         assertThat(look(history, 0)).isEqualTo(ProducerTable.Look.FORGOTTEN);
         assertThat(look(history, 10_000)).isEqualTo(ProducerTable.Look.EARLIER);
         assertThat(look(history, 60_000)).isEqualTo(ProducerTable.Look.NEXT);
+    }
+
+    @Test
+    void kafkaProducerKeepsFiveBatchesHoweverManySegmentsTheyAreIn() {
+        var kafka = new ProducerEpoch(7, (short) 0);
+        ProducerHistory history = ProducerHistory.NONE;
+        for (int segment = 1; segment <= 20; segment++) {
+            var table = new ProducerTable();
+            table.stored(table.begin(kafka.at(segment), 1), 0);
+            table.stored(table.begin(new ProducerSequence(1, segment), 1), 1);
+            history =
+                    history.with(segment, decode(encode(table.history(segment).orElseThrow())), 0);
+        }
+
+        assertThat(history.producers().values())
+                .extracting(producer -> producer.runs().size())
+                .containsExactly(20, 5);
     }
 
     @Test
