@@ -107,6 +107,9 @@ final class Commands {
         if (command instanceof PartitionCommand onPartitions) {
             return PartitionCommands.apply(state, onPartitions);
         }
+        if (command instanceof PatchProducers patch) {
+            return PartitionCommands.patch(state, patch);
+        }
         throw unsupported(command);
     }
 

@@ -59,7 +59,8 @@ public sealed interface MetadataCommand
                     SetReads,
                     SetReplicas,
                     SetRetention,
-                    PartitionCommand {}
+                    PartitionCommand,
+                    PatchProducers {}
 
     /** A change to a topic's shared cursor or to a named one. */
     sealed interface OfCursors extends MetadataCommand

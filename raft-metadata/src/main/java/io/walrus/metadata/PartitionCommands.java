@@ -173,14 +173,44 @@ final class PartitionCommands {
         }
         int segment = command.checkpoint().segment();
         if (segment > topic.lastSegment().number()) {
-            return Commands.refused(
-                    state,
-                    RefusalCode.UNKNOWN_SEGMENT,
-                    "segment " + segment,
-                    "last is " + topic.lastSegment().number());
+            return unknownSegment(state, topic, segment);
         }
-        return topic.producers().filter(stored -> stored.segment() >= segment).isPresent()
+        return checkpointed(topic) >= segment
                 ? Commands.unchanged(state)
                 : Commands.changed(state.withTopic(topic.withProducers(command.checkpoint())));
+    }
+
+    static Transition patch(ClusterMetadata state, PatchProducers command) {
+        TopicMetadata topic = TopicCommands.topicWithId(state, command.topic(), command.topicId());
+        if (topic == null) {
+            return TopicCommands.gone(state, command.topic());
+        }
+        if (command.segment() > topic.lastSegment().number()) {
+            return unknownSegment(state, topic, command.segment());
+        }
+        Optional<ProducerCheckpoint> next = topic.producers().flatMap(command::applyTo);
+        if (next.isPresent() && !next.equals(topic.producers())) {
+            return Commands.changed(state.withTopic(topic.withProducers(next.get())));
+        }
+        return checkpointed(topic) >= command.segment()
+                ? Commands.unchanged(state)
+                : Commands.refused(
+                        state,
+                        RefusalCode.WRONG_STATE,
+                        "the producer checkpoint from which the patch was made",
+                        "another one, of segment " + checkpointed(topic));
+    }
+
+    private static int checkpointed(TopicMetadata topic) {
+        return topic.producers().map(ProducerCheckpoint::segment).orElse(0);
+    }
+
+    private static Transition unknownSegment(
+            ClusterMetadata state, TopicMetadata topic, int segment) {
+        return Commands.refused(
+                state,
+                RefusalCode.UNKNOWN_SEGMENT,
+                "segment " + segment,
+                "last is " + topic.lastSegment().number());
     }
 }

@@ -19,10 +19,12 @@ import io.walrus.metadata.PartitionCommand.Trim;
 import io.walrus.metadata.codec.MetadataCodec;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -155,6 +157,64 @@ final class PartitionsTest {
         assertThatThrownBy(
                         () -> ProducerCheckpoint.of(1, new byte[ProducerCheckpoint.BYTES_MAX + 1]))
                 .hasMessageContaining("at most 262144 bytes");
+    }
+
+    @Test
+    void patchAppliesOnceAndOnlyToItsOwnBase() {
+        var base = ProducerCheckpoint.of(1, new byte[] {1});
+        var revised = ProducerCheckpoint.of(1, new byte[] {2});
+        var next = ProducerCheckpoint.of(2, new byte[] {3});
+        changes(new CheckpointProducers("a", A, base));
+        refused(PatchProducers.between("a", A, base, next), RefusalCode.UNKNOWN_SEGMENT);
+        changes(rollOver("a", 1));
+
+        changes(PatchProducers.between("a", A, base, revised));
+        changesNothing(PatchProducers.between("a", A, base, revised));
+        refused(PatchProducers.between("a", A, base, next), RefusalCode.WRONG_STATE);
+        changes(PatchProducers.between("a", A, revised, next));
+        changesNothing(PatchProducers.between("a", A, base, next));
+
+        assertThat(topic("a").producers()).contains(next);
+    }
+
+    @Test
+    void patchCarriesLittleMoreThanTheNewBytes() {
+        var random = new Random(1);
+        for (int round = 0; round < 200; round++) {
+            var old = new byte[random.nextInt(4_000)];
+            var added = new byte[random.nextInt(50)];
+            random.nextBytes(old);
+            random.nextBytes(added);
+            int cut = random.nextInt(old.length + 1);
+            int kept = random.nextInt(old.length - cut + 1);
+            var bytes =
+                    ByteBuffer.allocate(added.length + cut + kept)
+                            .put(added)
+                            .put(old, 0, cut)
+                            .put(old, old.length - kept, kept);
+            var base = ProducerCheckpoint.of(1, old);
+            var next = ProducerCheckpoint.of(2, bytes.array());
+
+            var patch = PatchProducers.between("a", A, base, next);
+
+            assertThat(patch.applyTo(base)).contains(next);
+            assertThat(patch.pieces())
+                    .hasSizeLessThan(4)
+                    .allMatch(piece -> piece.base64().length() < 200);
+        }
+    }
+
+    @Test
+    void patchKeepsItsFormat() throws IOException {
+        String kept = "these bytes are in both checkpoints";
+        var base = ProducerCheckpoint.of(1, kept.getBytes(UTF_8));
+        var next = ProducerCheckpoint.of(1, ("new " + kept).getBytes(UTF_8));
+        changes(new CheckpointProducers("a", A, base));
+
+        GoldenCommands.assertMatch(
+                "producers-level-10.jsonl",
+                state,
+                List.of(PatchProducers.between("a", A, base, next)));
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.walrus.metadata.OpenSegmentsCommand;
 import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.PatchProducers;
 import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.RestoreCommand;
@@ -99,6 +100,7 @@ final class TypeNames {
         @JsonSubTypes.Type(
                 value = PartitionCommand.CheckpointProducers.class,
                 name = "checkpoint-producers"),
+        @JsonSubTypes.Type(value = PatchProducers.class, name = "patch-producers"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = UseSegment.class, name = "use-segment"),
         @JsonSubTypes.Type(value = OpenSegmentsCommand.UseSegments.class, name = "use-segments"),
