@@ -10,7 +10,6 @@ import io.walrus.client.WalrusClient;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
-import io.walrus.report.TopicState;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -93,18 +92,11 @@ final class NumberedTopic {
 
     /** Returns the number of rollovers so far. */
     long sealedSegments() {
-        return states().stream().mapToLong(state -> state.currentSegment() - 1).sum();
-    }
-
-    /** Returns the number of segments in the metadata, where a merged segment counts once. */
-    long metadataRows() {
-        return states().stream().mapToLong(state -> state.segmentStates().size()).sum();
-    }
-
-    private List<TopicState> states() {
         return IntStream.range(0, written.length)
-                .mapToObj(partition -> cluster.call(client -> client.topicState(nameOf(partition))))
-                .toList();
+                .mapToLong(
+                        partition ->
+                                cluster.call(client -> client.end(nameOf(partition))).segment() - 1)
+                .sum();
     }
 
     /** Reads every partition from its start, and throws if an entry is wrong or missing. */

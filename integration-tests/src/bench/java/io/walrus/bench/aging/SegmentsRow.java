@@ -23,8 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class SegmentsRow {
     private static final Figure SEALED = new Figure("segments sealed");
     private static final Figure RATE = new Figure("rollovers per second");
-    private static final Figure ROWS = new Figure("segments in the metadata after merging");
-    private static final Figure STREAMS = new Figure("stored streams per node");
+    private static final Figure STREAMS = new Figure("stored segments per node after merging");
     private static final Figure AGED_HEAP =
             new Figure("live heap before any restart, MiB", 1.3, 128);
     private static final Figure HEAP = new Figure("live heap after a restart, MiB", 1.3, 128);
@@ -49,8 +48,6 @@ final class SegmentsRow {
             List.of("/", "/api/v1/cluster/overview", "/api/v1/cluster/nodes", "/api/v1/health");
 
     private record Aged(Side side, AgingCluster cluster, NumberedTopic topic) {}
-
-    private record Footprint(long metadataRows, long streamsPerNode) {}
 
     private final AgingOptions options;
     private final Comparison results;
@@ -116,7 +113,7 @@ final class SegmentsRow {
         Duration quiet = Collections.min(List.of(QUIET, options.settle));
         long startNanos = System.nanoTime();
         long changeNanos = startNanos;
-        Footprint last = footprint(aged);
+        long last = streamsPerNode(aged);
         while (!AgingCluster.hasPassed(options.settle, startNanos)
                 || !AgingCluster.hasPassed(quiet, changeNanos)) {
             if (AgingCluster.hasPassed(options.settle.plus(options.limit), startNanos)) {
@@ -124,12 +121,12 @@ final class SegmentsRow {
                 break;
             }
             Thread.sleep(quiet.toMillis() / 3);
-            Footprint now = footprint(aged);
-            if (!now.equals(last)) {
+            long now = streamsPerNode(aged);
+            if (now != last) {
                 changeNanos = System.nanoTime();
                 last = now;
             }
-            results.noteSometimes(() -> "waiting for merging to end: " + now);
+            results.noteSometimes(() -> "waiting for merging to end, at " + now + " streams");
         }
         long sealed = aged.topic().sealedSegments();
         int wanted = aged.side().of(options.segments);
@@ -138,15 +135,13 @@ final class SegmentsRow {
                     "expected %d sealed segments, got %d; raise --limit".formatted(wanted, sealed));
         }
         results.add(SEALED, aged.side(), (double) sealed);
-        results.add(ROWS, aged.side(), (double) last.metadataRows());
-        results.add(STREAMS, aged.side(), (double) last.streamsPerNode());
+        results.add(STREAMS, aged.side(), (double) last);
         results.add(AGED_HEAP, aged.side(), aged.cluster().liveHeapMib());
     }
 
-    private static Footprint footprint(Aged aged) throws Exception {
-        return new Footprint(aged.topic().metadataRows(), streamsPerNode(aged));
-    }
-
+    /**
+     * Each node has a stream for each segment in the metadata, and for each that awaits deletion.
+     */
     private static long streamsPerNode(Aged aged) throws Exception {
         return aged.cluster().sum(AgingCluster.STREAMS) / NODES;
     }
