@@ -8,6 +8,8 @@ import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.it.disk.LoopDisk;
+import io.walrus.it.kafka.KafkaClients;
+import io.walrus.it.process.NodeUnderTest;
 import io.walrus.it.process.WalrusJar;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,63 +19,82 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import org.apache.kafka.common.KafkaException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs three nodes with writers, readers, workers, stalling clients and retention, and fails if a
- * {@link Resource} grows, an acknowledged entry is wrong or missing, or an activity stops.
+ * Runs three nodes with both protocols, workers, transactions, compaction, retention, and stalling
+ * and short-lived clients, and fails if a {@link Resource} keeps growing, an acknowledged entry is
+ * wrong or missing, or an activity stops.
  *
  * <p>Its name does not end in {@code Test}, so it runs only with {@code -Dtest=MemorySoak}. It
- * lasts for {@code -Dwalrus.soak.minutes}, 60 by default. It runs a copy of the jar, so the project
- * may be built meanwhile.
+ * lasts for {@code -Dwalrus.soak.minutes}, 60 by default, and {@code -Dwalrus.soak.rate} sets the
+ * load as a percentage of the default. It runs a copy of the jar, so the project may be built
+ * meanwhile.
  */
 class MemorySoak {
 
     private static final int NODES = 3;
 
-    /** The journal reaches its full size after about a minute, which must fall into the warm-up. */
-    private static final int MINUTES_MIN = 4;
+    /**
+     * The journal and the unmerged segments take minutes to reach their full size, which must fall
+     * into the warm-up. A shorter run checks everything but growth.
+     */
+    private static final int GROWTH_MINUTES_MIN = 8;
+
+    /** At a lower rate, the rarest activity would seem to have stopped. */
+    private static final int RATE_PERCENT_MIN = 25;
 
     private static final int SAMPLES_MIN = 12;
     private static final int SAMPLES_MAX = 60;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     /** One step of a client. */
     @FunctionalInterface
     private interface Step {
-        void run() throws IOException;
+        void run() throws IOException, ExecutionException, InterruptedException;
     }
 
     private record Progress(int count, long sinceNanos) {}
 
+    private final int ratePercent = Integer.getInteger("walrus.soak.rate", 100);
     private final Vertx vertx = Vertx.vertx();
-    private final ScheduledExecutorService timers = Executors.newScheduledThreadPool(8);
-    private final List<SoakNode> nodes = new ArrayList<>();
+    private final ScheduledExecutorService timers = Executors.newScheduledThreadPool(16);
+    private final List<SoakNode> nodes = new CopyOnWriteArrayList<>();
     private final Map<String, Progress> progress = new TreeMap<>();
+    private final List<Supplier<Map<String, Integer>>> activities = new ArrayList<>();
     private final AtomicInteger failedRequests = new AtomicInteger();
     private final CompletableFuture<Void> failure = new CompletableFuture<>();
+
+    /** An interrupted run leaves no process or mount behind. */
+    private final Thread cleanUp = new Thread(this::closeNodes);
 
     @Test
     void resourcesStayFlat(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path dir) throws Exception {
         long minutes = Long.getLong("walrus.soak.minutes", 60);
-        assertThat(minutes).as("walrus.soak.minutes").isGreaterThanOrEqualTo(MINUTES_MIN);
+        assertThat(minutes).as("walrus.soak.minutes").isPositive();
+        assertThat(ratePercent).as("walrus.soak.rate").isGreaterThanOrEqualTo(RATE_PERCENT_MIN);
+        Runtime.getRuntime().addShutdownHook(cleanUp);
         List<Integer> ports = startNodes(dir);
-        WalrusClient client =
-                WalrusClient.create(
-                        vertx,
-                        new WalrusClientOptions()
-                                .setAddresses(
-                                        ports.stream().map(port -> "127.0.0.1:" + port).toList()));
+        var options = new WalrusClientOptions().setAddresses(addresses(NodeUnderTest::clientPort));
+        var kafka = new KafkaClients(String.join(",", addresses(NodeUnderTest::kafkaPort)));
+        WalrusClient client = WalrusClient.create(vertx, options);
         List<TopicLoad> topics =
                 List.of(
                         new TopicLoad(client, "small", 200, number -> 4 + number % 2_000),
@@ -82,25 +103,55 @@ class MemorySoak {
                                 "large",
                                 1,
                                 number -> number % 10 == 0 ? 900_000 : 200_000));
-        var stopWriters = new ArrayList<Runnable>();
+        var shortLived = new ShortLivedClients(vertx, options, kafka);
+        var stopLoads = new ArrayList<Runnable>();
         for (TopicLoad topic : topics) {
-            stopWriters.add(repeat(1_000, topic::write));
+            stopLoads.add(repeat(1_000, topic::write));
             repeat(1_000, topic::read);
             repeat(1_000, topic::work);
+            activities.add(topic::progress);
         }
-        try (var slow = new SlowClients(ports, "large")) {
-            repeat(3_000, slow::readSlowly);
-            repeat(23_000, slow::stallOrLeave);
-            watch(minutes, topics, slow);
+        stopLoads.add(repeat(6_000, shortLived::useOwnTopic));
+        stopLoads.add(repeat(6_000, shortLived::produce));
+        stopLoads.add(repeat(10_000, shortLived::consume));
+        activities.add(shortLived::progress);
+        try (var transactions = new TransactionLoad(client, kafka)) {
+            stopLoads.add(repeat(1_000, transactions::transact));
+            stopLoads.add(repeat(2_000, transactions::roll));
+            activities.add(transactions::progress);
+            try (var slow = new SlowClients(ports, "large")) {
+                stopLoads.add(repeat(3_000, slow::readSlowly));
+                stopLoads.add(repeat(23_000, slow::stallOrLeave));
+                activities.add(() -> Map.of("reading slowly", slow.slowReplies()));
+                watch(minutes, slow);
+                stopLoads.forEach(Runnable::run);
+            }
+            await().atMost(PATIENCE)
+                    .ignoreException(WalrusClientException.class)
+                    .untilAsserted(transactions::assertAllStored);
         }
-        stopWriters.forEach(Runnable::run);
         await().atMost(PATIENCE).untilAsserted(() -> topics.forEach(TopicLoad::assertAllDelivered));
+        // Growth is measured over the second half of the run, which had half of the clients.
+        conclude(minutes, shortLived.rememberedBytesMax() / 2);
+    }
+
+    private void conclude(long minutes, long heapAllowanceBytes) {
 
         progress.forEach(
                 (activity, made) -> System.out.printf("%-20s %,d%n", activity, made.count()));
         System.out.printf("%-20s %,d%n", "failed requests", failedRequests.get());
         assertThat(failure).isNotDone();
-        assertThat(nodes).flatMap(SoakNode::growth).isEmpty();
+        assertThat(progress)
+                .allSatisfy((activity, made) -> assertThat(made.count()).as(activity).isPositive());
+        if (minutes >= GROWTH_MINUTES_MIN) {
+            long allowanceMib = Math.round(heapAllowanceBytes / (double) (1 << 20));
+            assertThat(nodes).flatMap(node -> node.growth(allowanceMib)).isEmpty();
+        } else {
+            System.out.println(
+                    "[WARN] growth was not checked; that takes at least "
+                            + GROWTH_MINUTES_MIN
+                            + " minutes");
+        }
         assertThat(nodes)
                 .flatMap(node -> node.process().said())
                 .noneMatch(line -> line.toString().contains("OutOfMemoryError"));
@@ -127,31 +178,38 @@ class MemorySoak {
         return nodes.stream().map(node -> node.process().clientPort()).toList();
     }
 
+    private List<String> addresses(ToIntFunction<NodeUnderTest> port) {
+        return nodes.stream().map(node -> "127.0.0.1:" + port.applyAsInt(node.process())).toList();
+    }
+
     /**
      * Repeats a step until the result is run. A request may fail on a busy machine, which matters
      * only if the activity stops.
      */
-    private Runnable repeat(long pauseMillis, Step step) {
+    private Runnable repeat(long defaultPauseMillis, Step step) {
+        long pauseMillis = Math.max(1, defaultPauseMillis * 100 / ratePercent);
         ScheduledFuture<?> repeating =
                 timers.scheduleWithFixedDelay(
-                        () -> {
-                            try {
-                                step.run();
-                            } catch (WalrusClientException | IOException failed) {
-                                failedRequests.incrementAndGet();
-                                System.out.println("a request failed: " + failed.getMessage());
-                            } catch (RuntimeException | AssertionError wrong) {
-                                failure.completeExceptionally(wrong);
-                            }
-                        },
-                        pauseMillis,
-                        pauseMillis,
-                        TimeUnit.MILLISECONDS);
+                        () -> attempt(step), pauseMillis, pauseMillis, TimeUnit.MILLISECONDS);
         return () -> repeating.cancel(false);
     }
 
-    private void watch(long minutes, List<TopicLoad> topics, SlowClients slow) throws Exception {
-        long count = Math.max(SAMPLES_MIN, Math.min(SAMPLES_MAX, minutes));
+    private void attempt(Step step) {
+        try {
+            step.run();
+        } catch (WalrusClientException | KafkaException | ExecutionException | IOException failed) {
+            failedRequests.incrementAndGet();
+            System.out.println("a request failed: " + failed);
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException | AssertionError wrong) {
+            failure.completeExceptionally(wrong);
+        }
+    }
+
+    private void watch(long minutes, SlowClients slow) throws Exception {
+        long perQuarter = Math.max(SAMPLES_MIN, Math.min(SAMPLES_MAX, minutes)) / 4;
+        long count = 4 * perQuarter;
         long intervalNanos = TimeUnit.MINUTES.toNanos(minutes) / count;
         long startNanos = System.nanoTime();
         printRow(
@@ -162,17 +220,37 @@ class MemorySoak {
             long nanosLeft = startNanos + sample * intervalNanos - System.nanoTime();
             failure.copy().completeOnTimeout(null, nanosLeft, TimeUnit.NANOSECONDS).get();
             long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
-            for (int i = 0; i < NODES; i++) {
-                printRow(seconds, i + 1, nodes.get(i).sample());
+            if (sample % perQuarter == 0) {
+                slow.whileDisconnected(() -> sampleAll(seconds, true));
+            } else {
+                sampleAll(seconds, false);
             }
-            topics.forEach(topic -> topic.progress().forEach(this::checkProgress));
-            checkProgress("reading slowly", slow.slowReplies());
-            if (sample == count / 4 || sample == count) {
-                for (int i = 0; i < NODES; i++) {
-                    printRow("full GC", i + 1, List.of(nodes.get(i).measureLiveHeap()));
-                }
-            }
+            activities.forEach(counts -> patiently(counts::get).forEach(this::checkProgress));
         }
+    }
+
+    private void sampleAll(long seconds, boolean collects) {
+        for (int i = 0; i < NODES; i++) {
+            printRow(seconds, i + 1, sample(nodes.get(i), collects));
+        }
+    }
+
+    private static List<String> sample(SoakNode node, boolean collects) {
+        Map<Resource, Long> values = patiently(() -> node.sample(collects));
+        return Arrays.stream(Resource.values())
+                .map(resource -> Objects.toString(values.get(resource), ""))
+                .toList();
+    }
+
+    /** Repeats a measurement whose request has failed. */
+    private static <T> T patiently(Callable<T> measurement) {
+        return await().atMost(PATIENCE)
+                .pollInSameThread()
+                .ignoreExceptionsMatching(
+                        failed ->
+                                failed instanceof IOException
+                                        || failed instanceof WalrusClientException)
+                .until(measurement, Objects::nonNull);
     }
 
     private void checkProgress(String activity, int count) {
@@ -189,18 +267,27 @@ class MemorySoak {
 
     private static void printRow(Object time, Object node, List<?> cells) {
         var row = new StringBuilder("%8s %5s".formatted(time, node));
-        cells.forEach(cell -> row.append("%12s".formatted(cell)));
+        cells.forEach(cell -> row.append("%13s".formatted(cell)));
         System.out.println(row);
     }
 
     @AfterEach
-    void stop() throws IOException {
+    void stop() {
         timers.shutdownNow();
         try {
             vertx.close().await();
         } finally {
-            for (SoakNode node : nodes) {
+            Runtime.getRuntime().removeShutdownHook(cleanUp);
+            closeNodes();
+        }
+    }
+
+    private void closeNodes() {
+        for (SoakNode node : nodes) {
+            try {
                 node.close();
+            } catch (IOException failed) {
+                System.out.println("[WARN] could not clean up after a node: " + failed);
             }
         }
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Clients that read slowly, never read, or stop in the middle of a request. A node may close their
- * connections at any time. Each of the two steps is called by one thread at a time.
+ * connections at any time. The lock keeps the steps apart from {@link #whileDisconnected}.
  */
 final class SlowClients implements AutoCloseable {
 
@@ -41,7 +41,7 @@ final class SlowClients implements AutoCloseable {
     }
 
     /** Takes one reply, and keeps the pipeline full. */
-    void readSlowly() throws IOException {
+    synchronized void readSlowly() throws IOException {
         Wire wire = slow;
         try {
             if (wire == null) {
@@ -58,7 +58,7 @@ final class SlowClients implements AutoCloseable {
     }
 
     /** Alternately stalls many connections to the next node, and closes them. */
-    void stallOrLeave() throws IOException {
+    synchronized void stallOrLeave() throws IOException {
         if (!stalled.isEmpty()) {
             closeStalled();
             return;
@@ -76,6 +76,14 @@ final class SlowClients implements AutoCloseable {
             stalled.add(socket);
             socket.getOutputStream().write(begun);
         }
+    }
+
+    /**
+     * Runs a measurement without the unsent replies of these clients, which take megabytes of heap.
+     */
+    synchronized void whileDisconnected(Runnable measurement) throws IOException {
+        close();
+        measurement.run();
     }
 
     int slowReplies() {

@@ -3,10 +3,12 @@ package io.walrus.it.soak;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.it.disk.LoopDisk;
+import io.walrus.it.process.NodeProbe;
 import io.walrus.it.process.NodeUnderTest;
-import io.walrus.it.process.WalrusJar;
 import java.io.File;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,8 +17,8 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,9 +26,17 @@ import org.jspecify.annotations.Nullable;
 final class SoakNode implements AutoCloseable {
 
     private static final int DISK_MEGABYTES = 384;
-    private static final Pattern AFTER_GC = Pattern.compile("Pause.* \\d+M->(\\d+)M");
-    private static final Pattern AFTER_FULL_GC =
-            Pattern.compile("Diagnostic Command\\) \\d+M->(\\d+)M");
+    private static final Pattern SEGMENT_COUNT =
+            Pattern.compile("(\\d+) +\\d+ +io\\.walrus\\.metadata\\.SegmentMetadata\\s");
+    private static final Pattern METADATA_BYTES =
+            Pattern.compile("(\\d+) +io\\.walrus\\.metadata\\.[A-Z]");
+
+    /** Tests, benchmarks and outgoing connections all use higher ports. */
+    private static final int PORT_MIN = 3_400;
+
+    private static final int PORT_END = 4_000;
+    private static final List<String> PORT_FLAGS =
+            List.of("--http-port", "--client-port", "--raft-port", "--kafka-port");
 
     /**
      * Native memory tracking also counts the buffers that Netty allocates behind the JDK's back.
@@ -39,12 +49,12 @@ final class SoakNode implements AutoCloseable {
     private final @Nullable LoopDisk disk;
     private final NodeUnderTest process;
     private final Map<Resource, List<Long>> samples = new EnumMap<>(Resource.class);
-    private final List<Long> liveHeaps = new ArrayList<>();
-    private int collectionsSeen;
-    private long heapAfterGc;
+    private final NodeProbe probe;
+    private int histograms;
 
     /**
-     * Starts the node without waiting for it.
+     * Starts the node without waiting for it. The previous node must be ready, so that its ports
+     * are taken.
      *
      * @param hasOwnDisk whether to mount a small file system for it, which needs root
      */
@@ -60,16 +70,18 @@ final class SoakNode implements AutoCloseable {
                                 Integer.toString(id),
                                 "--data-dir",
                                 dataDir.toString(),
-                                "--client-port",
-                                "0",
-                                "--raft-port",
-                                "0",
                                 "--busy-poll",
                                 "0"));
         flags.addAll(moreFlags);
-        String jvmOptions =
-                "-XX:+DisableExplicitGC -XX:NativeMemoryTracking=summary -Xlog:gc:file=%s::filecount=0"
-                        .formatted(gcLog());
+        int[] ports =
+                IntStream.range(PORT_MIN, PORT_END)
+                        .filter(SoakNode::isFree)
+                        .limit(PORT_FLAGS.size())
+                        .toArray();
+        for (int i = 0; i < PORT_FLAGS.size(); i++) {
+            flags.addAll(List.of(PORT_FLAGS.get(i), Integer.toString(ports[i])));
+        }
+        String jvmOptions = "-XX:+DisableExplicitGC -XX:NativeMemoryTracking=summary";
         this.process =
                 NodeUnderTest.launch(
                         jar,
@@ -81,121 +93,98 @@ final class SoakNode implements AutoCloseable {
                                 "WALRUS_MONITOR_CHECK_MS",
                                 "1000"),
                         flags);
+        this.probe = new NodeProbe(process.pid(), ports[0]);
+    }
+
+    private static boolean isFree(int port) {
+        try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return socket.isBound();
+        } catch (IOException taken) {
+            return false;
+        }
     }
 
     NodeUnderTest process() {
         return process;
     }
 
-    /** Measures every resource, and returns the values in the order of {@link Resource}. */
-    List<Long> sample() throws IOException {
+    /**
+     * Measures the resources.
+     *
+     * @param collects whether to measure the heap and the metadata too, which takes a full
+     *     collection. Frequent ones would hide files that only a collection frees.
+     */
+    Map<Resource, Long> sample(boolean collects) throws IOException {
         assertThat(process.isAlive())
                 .as("the node in %s is running; it said: %s", home, process.said())
                 .isTrue();
-        var row = new ArrayList<Long>();
-        for (Resource resource : Resource.values()) {
-            long value = measure(resource);
-            samples.computeIfAbsent(resource, first -> new ArrayList<>()).add(value);
-            row.add(value);
+        Path proc = Path.of("/proc", Long.toString(process.pid()));
+        var row = new EnumMap<Resource, Long>(Resource.class);
+        row.put(Resource.DIRECT, sum(DIRECT, probe.jcmd("VM.native_memory")) >> 10);
+        row.put(
+                Resource.MAPPINGS,
+                Files.readAllLines(proc.resolve("maps")).stream()
+                        .filter(line -> line.contains(dataDir.toString()))
+                        .count());
+        row.put(Resource.OPEN_FILES, entriesOf(proc.resolve("fd")));
+        row.put(Resource.THREADS, entriesOf(proc.resolve("task")));
+        row.put(Resource.DISK, usedDiskBytes() >> 20);
+        row.put(Resource.FILES, tree(dataDir.toFile()).count());
+        row.put(Resource.STREAMS, (long) probe.metric("walrus_log_streams"));
+        if (collects) {
+            Path histogram = home.resolve("heap" + ++histograms + ".txt");
+            row.put(Resource.HEAP, probe.liveHeapBytes(histogram) >> 20);
+            String classes = Files.readString(histogram);
+            row.put(Resource.SEGMENTS, sum(SEGMENT_COUNT, classes));
+            row.put(Resource.METADATA, sum(METADATA_BYTES, classes) >> 10);
         }
+        row.forEach(
+                (resource, value) ->
+                        samples.computeIfAbsent(resource, first -> new ArrayList<>()).add(value));
         return row;
     }
 
-    private long measure(Resource resource) throws IOException {
-        Path proc = Path.of("/proc", Long.toString(process.pid()));
-        return switch (resource) {
-            case HEAP -> lowestHeapAfterGc();
-            case DIRECT -> last(DIRECT, jcmd("VM.native_memory")) >> 10;
-            case MAPPINGS ->
-                    Files.readAllLines(proc.resolve("maps")).stream()
-                            .filter(line -> line.contains(dataDir.toString()))
-                            .count();
-            case OPEN_FILES -> {
-                try (Stream<Path> open = Files.list(proc.resolve("fd"))) {
-                    yield open.count();
-                }
-            }
-            case DISK -> usedDiskBytes() >> 20;
-        };
-    }
-
-    private long lowestHeapAfterGc() throws IOException {
-        List<Long> all = numbers(AFTER_GC, Files.readString(gcLog()));
-        heapAfterGc = all.stream().skip(collectionsSeen).min(Long::compare).orElse(heapAfterGc);
-        collectionsSeen = all.size();
-        return heapAfterGc;
+    private static long entriesOf(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.count();
+        }
     }
 
     /** On a shared file system, only the sizes of the node's files can be measured. */
     private long usedDiskBytes() throws IOException {
         if (disk == null) {
-            return sizeOf(dataDir.toFile());
+            return tree(dataDir.toFile()).mapToLong(File::length).sum();
         }
         FileStore store = Files.getFileStore(dataDir);
         return store.getTotalSpace() - store.getUnallocatedSpace();
     }
 
-    private static long sizeOf(File file) {
-        File[] children = file.listFiles();
-        return children == null
-                ? file.length()
-                : Arrays.stream(children).mapToLong(SoakNode::sizeOf).sum();
+    /** Unlike {@link Files#walk}, this tolerates files that are deleted meanwhile. */
+    private static Stream<File> tree(File file) {
+        Stream<File> children = Stream.ofNullable(file.listFiles()).flatMap(Arrays::stream);
+        return Stream.concat(Stream.of(file), children.flatMap(SoakNode::tree));
     }
 
-    /**
-     * Measures the live heap in MiB with a full collection. Ordinary collections leave old garbage
-     * behind, but frequent full ones would hide files that only a collection frees.
-     */
-    long measureLiveHeap() throws IOException {
-        jcmd("GC.run");
-        long live = last(AFTER_FULL_GC, Files.readString(gcLog()));
-        liveHeaps.add(live);
-        return live;
-    }
-
-    /** Describes each resource that has grown. */
-    List<String> growth() {
+    /** Describes each resource that keeps growing, beyond the expected growth of the heap. */
+    List<String> growth(long heapAllowanceMib) {
         var found = new ArrayList<String>();
         samples.forEach(
-                (resource, values) -> {
-                    Optional<String> growth =
-                            resource == Resource.HEAP
-                                    ? resource.growth(
-                                            liveHeaps.get(0), liveHeaps.get(liveHeaps.size() - 1))
-                                    : resource.growthIn(values);
-                    growth.ifPresent(text -> found.add(home.getFileName() + ": " + text));
-                });
+                (resource, values) ->
+                        resource.growthIn(values, resource == Resource.HEAP ? heapAllowanceMib : 0)
+                                .ifPresent(text -> found.add(home.getFileName() + ": " + text)));
         return found;
     }
 
-    private String jcmd(String command) throws IOException {
-        Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-        var builder =
-                new ProcessBuilder(
-                        jcmd.toString(),
-                        "-J-XX:TieredStopAtLevel=1",
-                        "-J-XX:+UseSerialGC",
-                        Long.toString(process.pid()),
-                        command);
-        return WalrusJar.await(builder.start(), new byte[0]).out();
-    }
-
-    private static long last(Pattern pattern, String text) {
-        List<Long> all = numbers(pattern, text);
-        assertThat(all).as("matches of %s in %s", pattern, text).isNotEmpty();
-        return all.get(all.size() - 1);
-    }
-
-    private static List<Long> numbers(Pattern pattern, String text) {
-        return pattern.matcher(text).results().map(match -> Long.valueOf(match.group(1))).toList();
-    }
-
-    private Path gcLog() {
-        return home.resolve("gc.log");
+    private static long sum(Pattern pattern, String text) {
+        assertThat(text).containsPattern(pattern);
+        return pattern.matcher(text)
+                .results()
+                .mapToLong(match -> Long.parseLong(match.group(1)))
+                .sum();
     }
 
     @Override
-    public void close() throws IOException {
+    public synchronized void close() throws IOException {
         process.kill();
         try {
             Files.write(home.resolve("node.out"), process.said());
