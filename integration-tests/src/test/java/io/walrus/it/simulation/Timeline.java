@@ -75,10 +75,18 @@ final class Timeline {
         long end = nowNanos + millis * MILLI;
         while (!events.isEmpty() && events.element().dueNanos() <= end) {
             Event next = events.remove();
-            nowNanos = next.dueNanos();
+            nowNanos = Math.max(nowNanos, next.dueNanos());
             next.work().run();
         }
         nowNanos = end;
+    }
+
+    /**
+     * Moves all clocks forward as if every machine had been suspended. The events that were due
+     * meanwhile run late, in their order, and leases expire.
+     */
+    void skipTo(long millis) {
+        nowNanos = Math.max(nowNanos, millis * MILLI);
     }
 
     /** Runs until the condition holds; returns false if the time is up first. */
