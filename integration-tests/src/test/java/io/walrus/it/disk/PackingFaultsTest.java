@@ -4,36 +4,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.PackJob;
 import io.walrus.node.storage.engine.SegmentStateException;
-import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
-import io.walrus.node.storage.packed.PackOptions;
-import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
-import io.walrus.node.task.Scheduler;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Entry;
 import io.walrus.wal.FsyncPolicy;
-import io.walrus.wal.SimulatedWal;
 import io.walrus.wal.WalException;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -164,32 +153,9 @@ final class PackingFaultsTest {
         return node.disk.processCrash();
     }
 
-    /** A store whose log runs only while the test waits for it. */
-    private final class Node implements SimulatedWal.Tasks {
-        final SimulatedDisk disk;
-        final SegmentStore store;
-        private final Queue<Runnable> tasks = new ArrayDeque<>();
-        private long nanos;
-
+    private final class Node extends SimulatedStore {
         Node(SimulatedDisk disk, FsyncPolicy fsync) {
-            this.disk = disk;
-            var packing = new PackOptions(1, 8_000, 0, 0.9, true);
-            var options =
-                    new StorageOptions(
-                            Path.of("/log"), fsync, COUNT, 1 << 20, 1, Backend.MAPPED, packing);
-            store =
-                    new SegmentStore(
-                            options,
-                            (segment, epoch) -> true,
-                            full -> {},
-                            StorageObserver.NONE,
-                            new Timers());
-            store.open(
-                    Runnable::run,
-                    log ->
-                            SimulatedWal.open(
-                                    log.fileBytes(64 << 10).reserve(0, ""), disk, this, 1));
-            store.packed().featureLevel(() -> level);
+            super(disk, fsync, Backend.MAPPED, level);
         }
 
         /** Returns whether the segment was packed without a failure. */
@@ -237,48 +203,5 @@ final class PackingFaultsTest {
                                     })
                             : store.deleteSegment(SEGMENT, OptionalLong.of(COUNT)));
         }
-
-        long streamsOnDisk() {
-            return disk.sizes().keySet().stream()
-                    .filter(file -> file.startsWith("/log/streams"))
-                    .map(Path::getParent)
-                    .distinct()
-                    .count();
-        }
-
-        <T> T await(CompletionStage<T> stage) {
-            CompletableFuture<T> future = stage.toCompletableFuture();
-            while (!future.isDone()) {
-                nanos += 1_000_000;
-                tasks.remove().run();
-            }
-            return future.join();
-        }
-
-        @Override
-        public void schedule(long delayNanos, Runnable work) {
-            tasks.add(work);
-        }
-
-        @Override
-        public long nanoTime() {
-            return nanos;
-        }
-    }
-
-    /** Timers that never fire. */
-    private static final class Timers implements Scheduler {
-        @Override
-        public long nanoTime() {
-            return 0;
-        }
-
-        @Override
-        public long currentTimeMillis() {
-            return 0;
-        }
-
-        @Override
-        public void schedule(long delayMillis, Runnable work) {}
     }
 }

@@ -33,10 +33,14 @@ final class Script {
 
     /** Starts a cluster, runs the steps, and fails if a node has logged an error. */
     static void run(Timeline time, int nodes, Consumer<Script> steps) {
+        run(time, nodes, Backend.MAPPED, steps);
+    }
+
+    static void run(Timeline time, int nodes, Backend backend, Consumer<Script> steps) {
         ProductionLog.diverted(
                 () -> {
                     ProductionLog.follow(time);
-                    var script = new Script(time, nodes);
+                    var script = new Script(time, nodes, backend);
                     steps.accept(script);
                     script.cluster.awaitUnusedMemory();
                     return nodes;
@@ -44,7 +48,7 @@ final class Script {
         assertThat(time.failures()).isEmpty();
     }
 
-    private Script(Timeline time, int nodes) {
+    private Script(Timeline time, int nodes, Backend backend) {
         this.time = time;
         cluster =
                 new Cluster(
@@ -52,7 +56,7 @@ final class Script {
                         new Setup(
                                 nodes,
                                 FsyncPolicy.each(),
-                                Backend.MAPPED,
+                                backend,
                                 1_000,
                                 Setup.Risk.ONE_BAD_DISK,
                                 Setup.Rebalancing.OFF,

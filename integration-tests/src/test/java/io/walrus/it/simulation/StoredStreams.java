@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.format.StoredSegment;
 import java.util.Optional;
@@ -10,7 +11,7 @@ import java.util.Set;
 
 /**
  * Checks that the rewriting of segments comes to an end and leaves nothing behind: each replica
- * stores each sealed segment once, in the packed form.
+ * stores each sealed segment once, in the packed form or with a description.
  */
 final class StoredStreams {
 
@@ -35,6 +36,7 @@ final class StoredStreams {
             Optional<String> flaw =
                     leak(node, state)
                             .or(() -> twin(node))
+                            .or(() -> undescribed(node, state))
                             .or(() -> unpacked(node, state).filter(one -> packsAll(cluster)));
             if (flaw.isPresent()) {
                 return Optional.of("node %d %s".formatted(node.id(), flaw.get()));
@@ -62,6 +64,20 @@ final class StoredStreams {
         return held.generation() == 0
                 && held.knownIn(state).isPresent()
                 && !node.store().packed().isPacked(held);
+    }
+
+    private static Optional<String> undescribed(Node node, ClusterMetadata state) {
+        if (state.featureLevel() < FeatureLevel.SAFEGUARDS) {
+            return Optional.empty();
+        }
+        return node.store().segments().stream()
+                .filter(held -> held.isAt(node.id(), node.member().holder.storeId(), state))
+                .filter(held -> !TopicKind.of(held.topic().name()).isInternal())
+                .filter(held -> held.knownIn(state).orElseThrow().count().orElse(0) > 0)
+                .filter(held -> !node.store().setAside().keeps(held, state))
+                .filter(node.store().packed().descriptions()::isMissing)
+                .map(held -> "has not described " + held)
+                .min(String::compareTo);
     }
 
     /** Finds an unfinished packed stream, or an original beside its packed stream. */

@@ -8,7 +8,6 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.copy.CursorLogs;
-import io.walrus.node.storage.copy.EntryFinder;
 import io.walrus.node.storage.copy.PackJob;
 import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.copy.SegmentSizes;
@@ -196,18 +195,10 @@ public final class SegmentStore {
         SegmentLog log = entries.apply(stored);
         this.cursors = new CursorLogs(wal, workers);
         this.replicas = new ReplicaStore(wal, log, packed, damage, workers, cursors, damaged);
-        var finder = new EntryFinder(stored, replicas, workers);
+
         this.writers =
                 new SegmentWriters(
-                        wal,
-                        workers,
-                        replicas,
-                        finder,
-                        this::newWriter,
-                        lease,
-                        disk,
-                        observer,
-                        scheduler);
+                        wal, workers, replicas, this::newWriter, lease, disk, observer, scheduler);
         this.reads =
                 new SegmentReads(
                         wal,
@@ -215,7 +206,6 @@ public final class SegmentStore {
                         packed,
                         replicas,
                         writers,
-                        finder,
                         workers,
                         options.readsMemory(),
                         new WarmRanges(scheduler::nanoTime),
@@ -413,7 +403,10 @@ public final class SegmentStore {
             if (packed.hasOriginal(segment)) {
                 streams.add(streamOf(segment));
             }
-            // An unfinished packed stream is deleted below, once its writer has stopped.
+            if (packed.descriptions().isComplete(segment)) {
+                streams.add(SegmentStreams.descriptionOf(segment));
+            }
+            // An unfinished stream is deleted below, once its writer has stopped.
             if (packed.isPacked(segment)) {
                 streams.add(SegmentStreams.packedStreamOf(segment));
             }
@@ -436,6 +429,7 @@ public final class SegmentStore {
             replicas.forget(topic);
         }
         sizes.forget(topics);
+        packed.descriptions().cache().forget(topics);
     }
 
     /** Runs work that may block or take long, such as listing {@link #topics}. */

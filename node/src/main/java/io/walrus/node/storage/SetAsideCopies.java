@@ -186,10 +186,6 @@ public final class SetAsideCopies {
     }
 
     private boolean isDiscarded(StoredSegment segment) {
-        return HeldStreams.measure(
-                        wal,
-                        streamOf(segment),
-                        stream -> wal.cursor(stream, DISCARDED).isPresent() ? 1 : 0)
-                == 1;
+        return HeldStreams.hasCursor(wal, streamOf(segment), DISCARDED);
     }
 }

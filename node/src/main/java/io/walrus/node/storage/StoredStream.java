@@ -24,9 +24,12 @@ import java.util.Optional;
  */
 public record StoredStream(StoredTopic topic, Optional<StoredSegment> segment, boolean isPacked) {
 
-    /** Empty if no node calls a stream so. */
+    /** Empty unless a node keeps entries or a cursor in a stream of this name. */
     public static Optional<StoredStream> named(String stream) {
         try {
+            if (SegmentStreams.describedIn(stream).isPresent()) {
+                return Optional.empty();
+            }
             return SegmentStreams.topicOf(stream)
                     .map(
                             topic ->

@@ -92,6 +92,7 @@ import io.walrus.node.segment.retention.TopicSizes;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.DescriptionCache;
 import io.walrus.node.storage.packed.PackReport;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.ClusterClock;
@@ -484,6 +485,10 @@ public final class DataPlaneWiring {
 
     public TopicReads reads() {
         return topicReads;
+    }
+
+    public DescriptionCache descriptions() {
+        return store.packed().descriptions().cache();
     }
 
     public Waiters waiters() {

@@ -13,7 +13,9 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.PackJob;
+import io.walrus.node.storage.copy.SegmentJob;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackReport;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.MemoryBudget;
@@ -32,8 +34,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compresses this node's copies of sealed segments, one at a time and at a limited rate. It learns
- * of them from the changes of the metadata, the first of which names all topics.
+ * Compresses this node's copies of sealed segments, one at a time and at a limited rate. A segment
+ * that stays as it is gets a description instead, even if compression is off. It learns of them
+ * from the changes of the metadata, the first of which names all topics.
  *
  * <p>Any thread may call; nothing blocks. The lock guards the queue and the counters.
  */
@@ -49,6 +52,18 @@ public final class SegmentPacker {
 
     private static final long RETRY_MILLIS = 10_000;
 
+    /** Room for a description, which is usually much smaller. */
+    private static final long DESCRIPTION_BYTES = 1 << 20;
+
+    private enum Work {
+        PACK,
+        DESCRIBE,
+        NONE
+    }
+
+    /** What a segment with this agreed count needs. */
+    private record Task(StoredSegment segment, long count, Work work) {}
+
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -59,7 +74,8 @@ public final class SegmentPacker {
     private final AppendLoad load;
     private final Ticker ticker = new Ticker(this::tick);
     private final SerialTask packing = new SerialTask(this::packNext);
-    private final FailureLog failureLog = new FailureLog(() -> "compressing a sealed segment");
+    private final FailureLog failureLog =
+            new FailureLog(() -> "compressing or indexing a sealed segment");
 
     /** The first one is being packed. */
     private final Set<StoredSegment> due = new LinkedHashSet<>();
@@ -86,7 +102,10 @@ public final class SegmentPacker {
         this.scheduler = scheduler;
         this.memory = memory;
         this.isEnabled = bytesPerSecond > 0;
-        this.throttle = new Throttle(scheduler, Math.max(1, bytesPerSecond));
+        this.throttle =
+                new Throttle(
+                        scheduler,
+                        isEnabled ? bytesPerSecond : PackOptions.DEFAULTS.bytesPerSecond());
         this.load = load;
     }
 
@@ -100,7 +119,9 @@ public final class SegmentPacker {
         ClusterMetadata view = change.view();
         Map<String, TopicMetadata> all = view.topics();
         for (String name : change.topics().orElseGet(all::keySet)) {
-            view.topic(name).filter(topic -> isAllowed(view, topic)).ifPresent(this::examine);
+            view.topic(name)
+                    .filter(topic -> isAllowed(view, topic))
+                    .ifPresent(topic -> examine(view, topic));
         }
     }
 
@@ -120,18 +141,31 @@ public final class SegmentPacker {
     }
 
     private boolean isAllowed(ClusterMetadata view, TopicMetadata topic) {
-        return isEnabled
-                && !isStopped
+        return !isStopped
                 && view.featureLevel() >= FeatureLevel.RECOVERY
-                && !TopicKind.of(topic.name()).isInternal()
-                && TopicSettings.isCompressionEnabled(topic.settings());
+                && !TopicKind.of(topic.name()).isInternal();
     }
 
-    private void examine(TopicMetadata topic) {
+    private Work workFor(ClusterMetadata view, StoredSegment segment, long count) {
+        if (isEnabled && store.mayPack(segment, count) && hasCompressionOn(view, segment)) {
+            return Work.PACK;
+        }
+        return view.featureLevel() >= FeatureLevel.SAFEGUARDS
+                        && store.replicas().mayDescribe(segment, count)
+                ? Work.DESCRIBE
+                : Work.NONE;
+    }
+
+    private static boolean hasCompressionOn(ClusterMetadata view, StoredSegment segment) {
+        return TopicSettings.isCompressionEnabled(
+                segment.topic().knownIn(view).orElseThrow().settings());
+    }
+
+    private void examine(ClusterMetadata view, TopicMetadata topic) {
         for (SegmentMetadata known : topic.segments()) {
             if (isSealedHere(known)) {
                 StoredSegment segment = StoredSegment.of(topic, known.number());
-                if (store.mayPack(segment, known.count().getAsLong())) {
+                if (workFor(view, segment, known.count().getAsLong()) != Work.NONE) {
                     enqueue(segment);
                     ticker.request();
                 }
@@ -146,16 +180,17 @@ public final class SegmentPacker {
                 && known.isAt(self.nodeId(), self.storeId());
     }
 
-    /** The agreed count of a segment that should be packed now. */
-    private OptionalLong countToPack(StoredSegment segment) {
+    /** Empty unless the segment needs work now. */
+    private Optional<Task> taskFor(StoredSegment segment) {
         ClusterMetadata view = metadata.view();
         return segment.knownIn(view)
                 .filter(known -> isAllowed(view, segment.topic().knownIn(view).orElseThrow()))
                 .filter(this::isSealedHere)
                 .filter(known -> !store.setAside().keeps(segment, view))
                 .map(SegmentMetadata::count)
-                .filter(count -> store.mayPack(segment, count.getAsLong()))
-                .orElse(OptionalLong.empty());
+                .map(OptionalLong::getAsLong)
+                .map(count -> new Task(segment, count, workFor(view, segment, count)))
+                .filter(task -> task.work() != Work.NONE);
     }
 
     private boolean tick() {
@@ -173,19 +208,21 @@ public final class SegmentPacker {
             return CompletableFuture.completedStage(null);
         }
         StoredSegment segment = next.get();
-        OptionalLong count = countToPack(segment);
+        Optional<Task> task = taskFor(segment);
         packing.request();
-        if (count.isEmpty()) {
+        if (task.isEmpty()) {
             dequeue(segment);
             return CompletableFuture.completedStage(null);
         }
-        return pack(segment, count.getAsLong())
+        return run(task.get())
                 .handle((done, failure) -> afterAttempt(segment, failure))
                 .thenCompose(scheduler::delay);
     }
 
     /** A follower may not have heard of the seal, and must not store further entries. */
-    private CompletionStage<Void> pack(StoredSegment segment, long count) {
+    private CompletionStage<Void> run(Task task) {
+        StoredSegment segment = task.segment();
+        long count = task.count();
         CompletionStage<Void> sealed =
                 store.replicas().isSealed(segment)
                         ? CompletableFuture.completedStage(null)
@@ -193,9 +230,12 @@ public final class SegmentPacker {
                                 .fence(segment)
                                 .thenCompose(fenced -> store.replicas().seal(segment, count));
         Reservation reserved = memory.newReservation();
-        PackJob job = store.packJob(segment, count, reserved);
+        SegmentJob job =
+                task.work() == Work.PACK
+                        ? store.packJob(segment, count, reserved)
+                        : store.replicas().describeJob(segment, count);
         var ended = new CompletableFuture<Void>();
-        continueAfter(sealed.thenCompose(done -> requireRoom(segment)), segment, job, ended);
+        continueAfter(sealed.thenCompose(done -> requireRoom(task)), task, job, ended);
         return ended.exceptionallyCompose(
                         failure ->
                                 close(job)
@@ -207,9 +247,12 @@ public final class SegmentPacker {
     }
 
     /** Both forms and a preallocated file exist for a while, and appends must not lack space. */
-    private CompletionStage<Void> requireRoom(StoredSegment segment) {
-        long original = store.packed().storedBytes(segment);
-        long bytes = original + Math.min(2 * original, WalOptions.FILE_BYTES_DEFAULT);
+    private CompletionStage<Void> requireRoom(Task task) {
+        long written =
+                task.work() == Work.PACK
+                        ? store.packed().storedBytes(task.segment())
+                        : DESCRIPTION_BYTES;
+        long bytes = written + Math.min(2 * written, WalOptions.FILE_BYTES_DEFAULT);
         CompletionStage<Void> probed =
                 store.disk().hasProbed() && store.disk().hasRoomFor(bytes)
                         ? CompletableFuture.completedStage(null)
@@ -220,7 +263,7 @@ public final class SegmentPacker {
     private void requireRoomFor(long bytes) {
         if (store.writeFault().isPresent() || !store.disk().hasRoomFor(bytes)) {
             throw new IllegalStateException(
-                    "the disk is failing, or has too little free space for a second copy");
+                    "the disk is failing, or has too little free space for a second copy or an index");
         }
     }
 
@@ -228,21 +271,18 @@ public final class SegmentPacker {
      * Each step completes {@code ended} or starts the next one, so no chain of stages builds up.
      */
     private void continueAfter(
-            CompletionStage<Void> pause,
-            StoredSegment segment,
-            PackJob job,
-            CompletableFuture<Void> ended) {
+            CompletionStage<Void> pause, Task task, SegmentJob job, CompletableFuture<Void> ended) {
         var unused =
-                pause.thenCompose(over -> store.onWorker(() -> step(segment, job, ended)))
+                pause.thenCompose(over -> store.onWorker(() -> step(task, job, ended)))
                         .exceptionally(ended::completeExceptionally);
     }
 
-    private boolean step(StoredSegment segment, PackJob job, CompletableFuture<Void> ended) {
-        if (job.state() != PackJob.State.RUNNING || countToPack(segment).isEmpty()) {
+    private boolean step(Task task, SegmentJob job, CompletableFuture<Void> ended) {
+        if (!job.isRunning() || !taskFor(task.segment()).equals(Optional.of(task))) {
             return ended.complete(null);
         }
         requireRoomFor(0);
-        continueAfter(throttle.after(costOf(job.step())), segment, job, ended);
+        continueAfter(throttle.after(costOf(job.step())), task, job, ended);
         return false;
     }
 
@@ -254,7 +294,7 @@ public final class SegmentPacker {
         return load.isIdle() ? bytes / IDLE_SPEEDUP : load.costOf(bytes, throttle.bytesPerSecond());
     }
 
-    private CompletionStage<Void> close(PackJob job) {
+    private CompletionStage<Void> close(SegmentJob job) {
         return store.onWorker(
                 () -> {
                     job.close();
@@ -262,7 +302,10 @@ public final class SegmentPacker {
                 });
     }
 
-    private void record(StoredSegment segment, PackJob job) {
+    private void record(StoredSegment segment, SegmentJob ended) {
+        if (!(ended instanceof PackJob job)) {
+            return;
+        }
         long stored = store.packed().storedBytes(segment);
         synchronized (this) {
             if (job.state() == PackJob.State.LEFT_ALONE) {
@@ -288,7 +331,7 @@ public final class SegmentPacker {
             failureLog.succeeded();
         }
         // A deletion or damage also ends an attempt, and is handled elsewhere.
-        if (isStopped || countToPack(segment).isEmpty()) {
+        if (isStopped || taskFor(segment).isEmpty()) {
             return 0;
         }
         enqueue(segment);

@@ -9,6 +9,7 @@ import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.Descriptions;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
@@ -24,7 +25,7 @@ import java.util.function.Function;
  * Counts how many more bytes each segment that is not packed would use if its batches were
  * expanded. Sizes and their limits therefore do not depend on how a producer compresses. Writers
  * report what they store, and what an earlier process stored is scanned once, without
- * decompression, unless the metadata has its size. Thread-safe.
+ * decompression, unless the metadata or the segment's description has its size. Thread-safe.
  */
 public final class BatchSavings {
 
@@ -43,14 +44,16 @@ public final class BatchSavings {
     private static final int SWEEP_TALLIES_MIN = 64;
 
     private final Wal wal;
+    private final Descriptions descriptions;
     private final Map<StoredSegment, Tally> tallies = new ConcurrentHashMap<>();
     private volatile BooleanSupplier areBatchesAllowed = () -> true;
     private volatile Function<StoredSegment, Optional<SegmentSize>> recordedSizes =
             segment -> Optional.empty();
     private volatile int sweepAtTallies = SWEEP_TALLIES_MIN;
 
-    BatchSavings(Wal wal) {
+    BatchSavings(Wal wal, Descriptions descriptions) {
         this.wal = wal;
+        this.descriptions = descriptions;
     }
 
     /** Sets who knows whether the cluster stores batches. Nothing is scanned until it does. */
@@ -127,6 +130,7 @@ public final class BatchSavings {
     /** Whether {@link #of} would have to read much. Does not block. */
     public boolean isSlow(StoredSegment segment) {
         return known(segment).isEmpty()
+                && descriptions.isMissing(segment)
                 && HeldStreams.measure(wal, streamOf(segment), wal::usedBytes)
                         > QUICK_SCAN_BYTES_MAX;
     }
@@ -139,6 +143,12 @@ public final class BatchSavings {
     private long complete(StoredSegment segment) {
         sweepIfDue();
         String stream = streamOf(segment);
+        Optional<Long> described = descriptions.logicalBytes(segment);
+        if (described.isPresent()) {
+            long bytes = described.get() - wal.usedBytes(stream);
+            tallies.put(segment, new Tally(bytes, 0, false));
+            return bytes;
+        }
         long end =
                 tallies.computeIfAbsent(segment, first -> Tally.from(wal.endOffset(stream)))
                         .reportedFrom();

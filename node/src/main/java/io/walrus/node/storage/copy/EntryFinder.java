@@ -4,148 +4,145 @@ import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.DescriptionCache;
+import io.walrus.node.storage.packed.DescriptionCache.Item;
+import io.walrus.node.storage.packed.DescriptionCache.Reload;
 import io.walrus.node.storage.packed.StoredLog;
-import io.walrus.node.storage.producer.ProducerTable;
+import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.storage.producer.ProducerHistoryFormat;
 import io.walrus.wal.EntryVisitor;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Optional;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 
 /**
  * Finds numbered entries in sealed segments, for a producer that lost a reply before a rollover.
- * Recently sealed segments are looked up in the tables that their writers left; others are read
- * from disk, which is rare.
- *
- * <p>One segment is read at a time, on a storage worker. What was found of a producer is cached, so
- * that one read serves all its appends that were in flight. Any thread may call.
+ * The segment's summary has each producer's latest entries. Only an older entry needs a scan, and
+ * one scan serves all appends that were in flight with it. Any thread may call.
  */
 public final class EntryFinder {
 
-    private static final int KEPT_MAX = 64;
-    private static final int TABLES_MAX = 16;
+    /** How much larger the producers are as objects than as bytes. */
+    private static final int DECODED_FACTOR = 12;
 
-    /** A table that weighs more is not kept; sixteen of these are some 10 MB. */
-    private static final int TABLE_SIZE_MAX = 10_000;
-
-    private record Key(StoredSegment segment, long producer) {}
-
-    /** Numbers in a row at offsets in a row, under the first number. */
-    private record Row(long offset, long count) {}
+    private record Decoded(ProducerHistory history, long memoryBytes) implements Item {}
 
     private final StoredLog log;
     private final ReplicaStore replicas;
-    private final Executor workers;
+    private final DescriptionCache cache;
 
-    /** Touched by one search at a time. */
-    private final Map<Key, NavigableMap<Long, Row>> kept =
-            new LinkedHashMap<>(16, 0.75f, true) {
-                private static final long serialVersionUID = 1L;
-
-                @Override
-                protected boolean removeEldestEntry(Map.Entry<Key, NavigableMap<Long, Row>> last) {
-                    return size() > KEPT_MAX;
-                }
-            };
-
-    /** Of the streams that were sealed here last; guarded by this. */
-    private final Map<StoredSegment, ProducerTable> tables =
-            new LinkedHashMap<>() {
-                private static final long serialVersionUID = 1L;
-
-                @Override
-                protected boolean removeEldestEntry(
-                        Map.Entry<StoredSegment, ProducerTable> eldest) {
-                    return size() > TABLES_MAX;
-                }
-            };
-
-    private CompletionStage<?> last = CompletableFuture.completedFuture(null);
-
-    public EntryFinder(StoredLog log, ReplicaStore replicas, Executor workers) {
+    public EntryFinder(StoredLog log, ReplicaStore replicas) {
         this.log = log;
         this.replicas = replicas;
-        this.workers = workers;
-    }
-
-    /** A stream was sealed, and this is all that its writer knew of it. */
-    public synchronized void remember(StoredSegment segment, ProducerTable table) {
-        if (table.size() <= TABLE_SIZE_MAX) {
-            tables.put(segment, table);
-        }
+        this.cache = log.cache();
     }
 
     /**
-     * The offset of the entry; empty if the stream has it not. Fails if the stream is not sealed,
-     * does not begin at 0 any more, or is damaged.
+     * The offset of the entry, or empty if the segment does not have it. Fails if the segment is
+     * not sealed, or is damaged.
+     *
+     * @param sealedCount is asked once the segment is known to be sealed
      */
-    public synchronized CompletionStage<OptionalLong> find(
-            StoredSegment segment, ProducerSequence mark) {
-        ProducerTable table = tables.get(segment);
-        Optional<OptionalLong> told = table == null ? Optional.empty() : table.whereInAll(mark);
-        if (told.isPresent()) {
-            return CompletableFuture.completedFuture(told.get());
-        }
-        CompletionStage<OptionalLong> found =
-                last.thenApplyAsync(before -> findNow(segment, mark), workers);
-        last = found.exceptionally(failure -> OptionalLong.empty());
-        return found;
-    }
-
-    private OptionalLong findNow(StoredSegment segment, ProducerSequence mark) {
+    public CompletionStage<OptionalLong> find(
+            StoredSegment segment, ProducerSequence mark, LongSupplier sealedCount) {
         if (!replicas.isSealed(segment)) {
-            throw new SegmentStateException(
-                    "expected a sealed segment, but " + segment + " is open");
+            return CompletableFuture.failedStage(
+                    new SegmentStateException(
+                            "expected a sealed segment, but " + segment + " is open"));
         }
-        Map.Entry<Long, Row> row =
-                kept.computeIfAbsent(new Key(segment, mark.producer()), this::rowsOf)
-                        .floorEntry(mark.sequence());
-        long ahead = row == null ? 0 : mark.sequence() - row.getKey();
-        if (row != null && ahead < row.getValue().count()) {
-            return OptionalLong.of(row.getValue().offset() + ahead);
-        }
-        return OptionalLong.empty();
+        long count = Math.min(sealedCount.getAsLong(), replicas.count(segment));
+        return decoded(segment, count).thenCompose(all -> findIn(all.history(), segment, mark));
     }
 
-    private NavigableMap<Long, Row> rowsOf(Key key) {
-        var rows = new TreeMap<Long, Row>();
-        EntryVisitor visitor =
-                (offset, appendedMillis, stored) -> {
-                    ProducerSequence mark = EntryHeader.markOf(offset, stored);
-                    if (mark.producer() == key.producer()) {
-                        add(rows, mark.sequence(), offset);
-                    }
-                    return true;
-                };
+    private CompletionStage<Decoded> decoded(StoredSegment segment, long count) {
+        Decoded known = cache.find(segment, Decoded.class, count);
+        if (known != null) {
+            return CompletableFuture.completedStage(known);
+        }
+        return replicas.producers()
+                .of(segment, count)
+                .thenApply(bytes -> cache.keep(segment, count, decode(bytes), Reload.CHEAP));
+    }
+
+    private static Decoded decode(byte[] bytes) {
+        return new Decoded(
+                ProducerHistoryFormat.decode(bytes), (long) DECODED_FACTOR * bytes.length);
+    }
+
+    private CompletionStage<OptionalLong> findIn(
+            ProducerHistory history, StoredSegment segment, ProducerSequence mark) {
+        OptionalLong offset =
+                history.placeOf(mark)
+                        .map(place -> OptionalLong.of(place.offset()))
+                        .orElse(OptionalLong.empty());
+        return offset.isPresent() || history.wouldRemember(mark, segment.number())
+                ? CompletableFuture.completedStage(offset)
+                : replicas.producers().afterOtherScans(() -> search(segment, mark));
+    }
+
+    private OptionalLong search(StoredSegment segment, ProducerSequence mark) {
+        Window window = cache.find(segment, Window.class, mark.producer());
+        if (window == null || !window.covers(mark.sequence())) {
+            // The producer asks for its other entries at once, so the window may expire.
+            window = cache.keep(segment, mark.producer(), scan(segment, mark), Reload.CHEAP);
+        }
+        return window.offsetOf(mark.sequence());
+    }
+
+    private Window scan(StoredSegment segment, ProducerSequence mark) {
+        var window = new Window(mark);
         long next = 0;
         while (true) {
             long from = next;
-            next =
-                    replicas.read(
-                            key.segment(),
-                            from,
-                            () -> log.visitHeaders(key.segment(), from, visitor));
+            next = replicas.read(segment, from, () -> log.visitHeaders(segment, from, window));
             if (next == from) {
-                return rows;
+                return window;
             }
         }
     }
 
-    private static void add(NavigableMap<Long, Row> rows, long sequence, long offset) {
-        Map.Entry<Long, Row> before = rows.lastEntry();
-        if (before != null
-                && before.getKey() + before.getValue().count() == sequence
-                && before.getValue().offset() + before.getValue().count() == offset) {
-            rows.put(
-                    before.getKey(),
-                    new Row(before.getValue().offset(), sequence + 1 - before.getKey()));
-        } else {
-            rows.put(sequence, new Row(offset, 1));
+    /** The offsets of one producer's entries before and after a sequence number. */
+    private static final class Window implements EntryVisitor, Item {
+
+        /** More than a client has in flight on one connection. */
+        private static final int REACH = 8_192;
+
+        private static final long ABSENT = -1;
+
+        private final long producer;
+        private final long firstSequence;
+        private final long[] offsets = new long[2 * REACH];
+
+        Window(ProducerSequence middle) {
+            producer = middle.producer();
+            firstSequence = Math.max(0, middle.sequence() - REACH);
+            Arrays.fill(offsets, ABSENT);
+        }
+
+        @Override
+        public boolean visit(long offset, long appendedMillis, ByteBuffer stored) {
+            ProducerSequence mark = EntryHeader.markOf(offset, stored);
+            if (mark.producer() == producer && covers(mark.sequence())) {
+                offsets[(int) (mark.sequence() - firstSequence)] = offset;
+            }
+            return true;
+        }
+
+        boolean covers(long sequence) {
+            return sequence >= firstSequence && sequence - firstSequence < offsets.length;
+        }
+
+        OptionalLong offsetOf(long sequence) {
+            long offset = offsets[(int) (sequence - firstSequence)];
+            return offset == ABSENT ? OptionalLong.empty() : OptionalLong.of(offset);
+        }
+
+        @Override
+        public long memoryBytes() {
+            return (long) Long.BYTES * offsets.length;
         }
     }
 }

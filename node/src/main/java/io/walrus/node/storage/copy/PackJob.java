@@ -3,13 +3,11 @@ package io.walrus.node.storage.copy;
 import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
 import io.walrus.node.storage.engine.SegmentStateException;
-import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.PackedWriter;
 import io.walrus.node.storage.packed.StoredLog;
-import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.task.Reservation;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
@@ -19,13 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rewrites this node's copy of a sealed segment into the packed form, one block per step. Readers
  * use the original until the last step has made the packed form durable.
- *
- * <p>The methods block, and run on one storage worker at a time.
  */
-public final class PackJob {
-
-    /** A cursor of this name on the original records that it does not compress. */
-    private static final String INCOMPRESSIBLE = "incompressible";
+public final class PackJob implements SegmentJob {
 
     /** The job gives up early if this many blocks have not shrunk enough. */
     private static final int SAMPLE_BLOCKS = 64;
@@ -59,10 +52,8 @@ public final class PackJob {
     /** The disk space of the original, which is less if its producers have compressed it. */
     private long occupiedBytes;
 
-    private Optional<SegmentSummary> summary = Optional.empty();
-
-    /** Null unless the summary has to be built from the entries. */
-    private @Nullable ProducerScan scan;
+    /** Null unless the format has a place for the summary. */
+    private SealedProducers.@Nullable Draft summary;
 
     public PackJob(
             Wal wal,
@@ -91,7 +82,12 @@ public final class PackJob {
         return logicalBytes;
     }
 
-    /** Does the next step, and returns the number of bytes that it has read. */
+    @Override
+    public boolean isRunning() {
+        return state == State.RUNNING;
+    }
+
+    @Override
     public long step() {
         if (writer == null) {
             begin();
@@ -106,7 +102,7 @@ public final class PackJob {
         return entryBytes - before;
     }
 
-    /** Deletes what an unfinished job has written. Call it after the last step, or a failure. */
+    @Override
     public void close() {
         if (writer != null) {
             writer.abort();
@@ -118,15 +114,14 @@ public final class PackJob {
             // An earlier deletion of the original has failed.
             packed.deleteOriginal(segment);
             state = State.PACKED;
-        } else if (wal.cursor(streamOf(segment), INCOMPRESSIBLE).isPresent()) {
-            leaveAlone();
+        } else if (packed.isLeftAlone(segment)) {
+            state = State.LEFT_ALONE;
         } else {
             occupiedBytes = wal.usedBytes(streamOf(segment));
             logicalBytes = occupiedBytes + replicas.savings().of(segment);
             memory.resize((long) BLOCK_COPIES * options.blockBytes());
             writer = packed.writer(segment, count);
-            summary = replicas.producers().known(segment, count);
-            scan = summary.isEmpty() && writer.storesSummary() ? new ProducerScan() : null;
+            summary = writer.storesSummary() ? replicas.producers().draft(segment, count) : null;
         }
     }
 
@@ -165,8 +160,8 @@ public final class PackJob {
             memory.resize(needed);
         }
         entryBytes += stored.remaining();
-        if (scan != null && EntryHeader.isOn(stored)) {
-            scan.add(stored);
+        if (summary != null) {
+            summary.add(stored);
         }
         out.add(offset, millis, stored);
         next = offset + 1;
@@ -176,10 +171,8 @@ public final class PackJob {
     private void finish(PackedWriter out) {
         out.writeBlock();
         if (hasShrunk(out, (double) logicalBytes)) {
-            if (scan != null && scan.end() == count) {
-                summary = SegmentSummary.of(scan.table(), segment.number());
-            }
-            out.describeOriginal(logicalBytes, summary);
+            out.describeOriginal(
+                    logicalBytes, summary == null ? Optional.empty() : summary.finish());
             out.finish();
             state = State.PACKED;
         } else {
@@ -195,8 +188,8 @@ public final class PackJob {
     }
 
     private void markIncompressible() {
-        wal.commit(streamOf(segment), INCOMPRESSIBLE, 0);
-        leaveAlone();
+        packed.markIncompressible(segment);
+        state = State.LEFT_ALONE;
     }
 
     private void leaveAlone() {

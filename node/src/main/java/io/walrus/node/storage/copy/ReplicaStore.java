@@ -77,7 +77,7 @@ public final class ReplicaStore {
         this.workers = workers;
         this.producers = new SealedProducers(new StoredLog(wal, packed), packed, this, workers);
         this.seals = new SharedSeals(wal, workers);
-        this.savings = new BatchSavings(wal);
+        this.savings = new BatchSavings(wal, packed.descriptions());
     }
 
     /** What batches save in the segments on this node, including those that it leads. */
@@ -88,6 +88,18 @@ public final class ReplicaStore {
     /** The producers of the sealed segments on this node, including those that it led. */
     public SealedProducers producers() {
         return producers;
+    }
+
+    /** Whether a {@link #describeJob} has anything to do for a segment with this agreed count. */
+    public boolean mayDescribe(StoredSegment segment, long count) {
+        return packed.descriptions().isMissing(segment)
+                && count(segment) >= count
+                && !isDamaged(segment);
+    }
+
+    /** Prepares to describe the first {@code count} entries of a segment that is sealed here. */
+    public SegmentJob describeJob(StoredSegment segment, long count) {
+        return new DescribeJob(new StoredLog(wal, packed), packed, this, segment, count);
     }
 
     private ReplicaWriter writer(StoredSegment segment) {

@@ -7,6 +7,8 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.DescriptionCache;
+import io.walrus.node.storage.packed.DescriptionCache.Reload;
 import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.node.storage.packed.StoredLog;
 import io.walrus.wal.Wal;
@@ -26,11 +28,16 @@ import java.util.function.ToLongFunction;
  */
 public final class SegmentSizes {
 
+    /** A follower may have stored batches before its view reached the level that counts them. */
+    private record Measured(StoredSegment segment, SegmentSize size, boolean countsBatches)
+            implements DescriptionCache.Item {}
+
     private final Wal wal;
     private final StoredLog log;
     private final ReplicaStore replicas;
-    private final Map<StoredSegment, SegmentSize> measured = new ConcurrentHashMap<>();
-    private volatile boolean countsBatches;
+
+    /** The newest segment of each topic is asked for regularly. The others go to the cache. */
+    private final Map<StoredTopic, Measured> newest = new ConcurrentHashMap<>();
 
     public SegmentSizes(Wal wal, StoredLog log, ReplicaStore replicas) {
         this.log = log;
@@ -68,17 +75,20 @@ public final class SegmentSizes {
 
     /** Measures the first entries of a segment; empty if they are missing or unreadable here. */
     public Optional<SegmentSize> of(StoredSegment segment, long readable) {
-        if (!countsBatches && replicas.savings().areBatchesAllowed()) {
-            // A follower may have stored batches before its view reached their level.
-            measured.clear();
-            countsBatches = true;
+        boolean countsBatches = replicas.savings().areBatchesAllowed();
+        Measured known = newest.get(segment.topic());
+        if (known == null || !known.segment().equals(segment)) {
+            known = log.cache().find(segment, Measured.class, readable);
         }
-        SegmentSize known = measured.get(segment);
-        if (known != null && known.entries() == readable) {
-            return Optional.of(known);
+        if (known != null
+                && known.size().entries() == readable
+                && known.countsBatches() == countsBatches) {
+            return Optional.of(known.size());
         }
         try {
-            return measure(segment, readable);
+            Optional<SegmentSize> size = measure(segment, readable);
+            size.ifPresent(found -> keep(new Measured(segment, found, countsBatches)));
+            return size;
         } catch (WalException gone) {
             if (gone.kind() == WalException.Kind.NO_TOPIC
                     || gone.kind() == WalException.Kind.DAMAGED) {
@@ -99,8 +109,20 @@ public final class SegmentSizes {
                                 segment,
                                 () -> measureOriginal(segment, readable),
                                 PackedSegment::size);
-        measured.put(segment, size);
         return Optional.of(size);
+    }
+
+    private void keep(Measured measured) {
+        StoredSegment segment = measured.segment();
+        Measured kept =
+                newest.merge(
+                        segment.topic(),
+                        measured,
+                        (known, added) ->
+                                known.segment().number() > segment.number() ? known : added);
+        if (!kept.equals(measured)) {
+            log.cache().keep(segment, measured.size().entries(), measured, Reload.CHEAP);
+        }
     }
 
     private boolean isWhole(StoredSegment segment, long count) {
@@ -123,10 +145,11 @@ public final class SegmentSizes {
     }
 
     public void forget(StoredSegment segment) {
-        measured.remove(segment);
+        newest.computeIfPresent(
+                segment.topic(), (topic, known) -> known.segment().equals(segment) ? null : known);
     }
 
     public void forget(Set<StoredTopic> topics) {
-        measured.keySet().removeIf(segment -> topics.contains(segment.topic()));
+        topics.forEach(newest::remove);
     }
 }

@@ -39,6 +39,16 @@ public final class HeldStreams {
         }
     }
 
+    /** False for a stream that does not exist. */
+    public static boolean isSealed(Wal wal, String stream) {
+        return measure(wal, stream, held -> wal.isSealed(held) ? 1 : 0) == 1;
+    }
+
+    /** False for a stream that does not exist. */
+    public static boolean hasCursor(Wal wal, String stream, String cursor) {
+        return measure(wal, stream, held -> wal.cursor(held, cursor).isPresent() ? 1 : 0) == 1;
+    }
+
     /** Returns 0 for a stream that does not exist. */
     public static long measure(Wal wal, String stream, ToLongFunction<String> ofStream) {
         try {

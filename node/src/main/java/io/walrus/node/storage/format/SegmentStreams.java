@@ -10,9 +10,10 @@ import java.util.Optional;
  * engine.
  *
  * <p>{@code e.<topic>.<id>.<number>} is a segment as it was written, {@code
- * p.<topic>.<id>.<number>.<generation>} a packed segment, and {@code c.<topic>.<id>} a cursor log.
- * The numbers follow the last dots, and the first letter tells the kind, so no two of them meet
- * whatever a topic is called. The id keeps a topic apart from a deleted one of the same name.
+ * p.<topic>.<id>.<number>.<generation>} a packed segment, {@code d.<topic>.<id>.<number>} the
+ * description of a segment, and {@code c.<topic>.<id>} a cursor log. The numbers follow the last
+ * dots, and the first letter tells the kind, so no two of them meet whatever a topic is called. The
+ * id keeps a topic apart from a deleted one of the same name.
  *
  * <p>The log engine does not allow {@code @}, so the number of a partition follows the id instead:
  * {@code orders@3} with id 17 is written {@code orders.17-3}.
@@ -30,6 +31,7 @@ public final class SegmentStreams {
     public static final String WRITTEN_PREFIX = "e.";
 
     private static final String PACKED_PREFIX = "p.";
+    private static final String DESCRIPTION_PREFIX = "d.";
     private static final String MARKER_PREFIX = "r.";
 
     /**
@@ -53,6 +55,11 @@ public final class SegmentStreams {
                 + segment.number()
                 + "."
                 + segment.generation();
+    }
+
+    /** The stream beside a segment of generation 0 that has its summary and its index. */
+    public static String descriptionOf(StoredSegment segment) {
+        return DESCRIPTION_PREFIX + nameAndId(segment.topic()) + "." + segment.number();
     }
 
     public static String cursorStreamOf(StoredTopic topic) {
@@ -85,9 +92,15 @@ public final class SegmentStreams {
                 : Optional.empty();
     }
 
-    /** The segment that a stream holds in either form. */
+    /** The segment that a stream holds in either form, or describes. */
     public static Optional<StoredSegment> segmentOf(String stream) {
-        return writtenIn(stream).or(() -> packedIn(stream));
+        return writtenIn(stream).or(() -> packedIn(stream)).or(() -> describedIn(stream));
+    }
+
+    public static Optional<StoredSegment> describedIn(String stream) {
+        return stream.startsWith(DESCRIPTION_PREFIX)
+                ? writtenIn(WRITTEN_PREFIX + stream.substring(2))
+                : Optional.empty();
     }
 
     public static Optional<StoredSegment> packedIn(String stream) {

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the blocks, indexes and batches that readers have just decompressed. It takes at most half
- * of a memory budget, and drops what no reader has used for a second or two, so an idle node holds
+ * Keeps the blocks and batches that readers have just decompressed. It takes at most half of a
+ * memory budget, and drops what no reader has used for a second or two, so an idle node holds
  * nothing.
  *
  * <p>Thread-safe. The lock guards the slots and the reservation, and is not held during a load.

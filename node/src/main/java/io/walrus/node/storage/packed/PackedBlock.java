@@ -150,10 +150,9 @@ public final class PackedBlock implements BlockCache.Cached {
     }
 
     /** The record's own timestamp, or else the append time. */
-    long timestampMillis(int index) {
-        ByteBuffer bytes = ByteBuffer.wrap(entries, starts[index], length(index));
-        int at = timestampAt(bytes);
-        return at < 0 ? appendedMillis[index] : bytes.getLong(at);
+    static long timestampOf(ByteBuffer entry, long appendedMillis) {
+        int at = timestampAt(entry);
+        return at < 0 ? appendedMillis : entry.getLong(at);
     }
 
     /** The total length of the entries. */
@@ -390,10 +389,6 @@ public final class PackedBlock implements BlockCache.Cached {
         }
         System.arraycopy(entries, body + moved, entries, at, length - moved);
         endEntry(expected.offset++, expected.appendedMillis, at + length - moved);
-    }
-
-    private int length(int index) {
-        return starts[index + 1] - starts[index];
     }
 
     private static boolean isInTransaction(int flags) {

@@ -3,9 +3,11 @@ package io.walrus.node.storage.packed;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.format.VarBytes;
-import java.util.ArrayList;
+import java.nio.ByteBuffer;
+import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The last entry of a packed segment's stream. It describes each block of entries, in their order.
@@ -18,17 +20,33 @@ import java.util.List;
  * <p>Format 2 adds two sections: the stored length of every block before the index, and the {@link
  * PackedFooter}.
  */
-final class PackedIndex implements BlockCache.Cached {
+final class PackedIndex implements DescriptionCache.Item {
 
     /** What the log engine adds to each entry of a batch. */
     private static final int LENGTH_BYTES = 4;
 
-    private static final int ROW_BYTES = 56;
+    private static final int ROW_NUMBERS = 3;
 
     /** One block of entries. */
     record Row(long firstOffset, long appendedMillisMin, long timestampMillisMax) {}
 
-    private final List<Row> rows = new ArrayList<>();
+    /** The components of all rows, which take half the memory of as many objects. */
+    private long[] numbers = {};
+
+    private int rowCount;
+    private final List<Row> rows =
+            new AbstractList<>() {
+                @Override
+                public Row get(int row) {
+                    int at = ROW_NUMBERS * Objects.checkIndex(row, rowCount);
+                    return new Row(numbers[at], numbers[at + 1], numbers[at + 2]);
+                }
+
+                @Override
+                public int size() {
+                    return rowCount;
+                }
+            };
     private long logicalBytes;
     private long oldestMillis;
     private long newestMillis;
@@ -64,28 +82,59 @@ final class PackedIndex implements BlockCache.Cached {
     }
 
     void add(PackedBlock block) {
-        long appendedMin = Long.MAX_VALUE;
-        long timestampMax = Long.MIN_VALUE;
-        for (int i = 0; i < block.count(); i++) {
-            appendedMin = Math.min(appendedMin, block.appendedMillis(i));
-            timestampMax = Math.max(timestampMax, block.timestampMillis(i));
+        startRow(block.offset(0));
+        block.visit(
+                0,
+                (offset, appendedMillis, stored) -> {
+                    add(appendedMillis, stored);
+                    return true;
+                });
+    }
+
+    /** Adds an entry to the last row. */
+    void add(long appendedMillis, ByteBuffer stored) {
+        int at = ROW_NUMBERS * (rowCount - 1);
+        numbers[at + 1] = Math.min(numbers[at + 1], appendedMillis);
+        numbers[at + 2] =
+                Math.max(numbers[at + 2], PackedBlock.timestampOf(stored, appendedMillis));
+        if (logicalBytes == 0) {
+            oldestMillis = appendedMillis;
         }
-        if (rows.isEmpty()) {
-            oldestMillis = block.appendedMillis(0);
+        newestMillis = appendedMillis;
+        logicalBytes += LENGTH_BYTES + stored.remaining();
+    }
+
+    void startRow(long firstOffset) {
+        addRow(new Row(firstOffset, Long.MAX_VALUE, Long.MIN_VALUE));
+    }
+
+    private void addRow(Row row) {
+        int at = ROW_NUMBERS * rowCount++;
+        if (at == numbers.length) {
+            numbers = Arrays.copyOf(numbers, 2 * at + ROW_NUMBERS);
         }
-        newestMillis = block.appendedMillis(block.count() - 1);
-        logicalBytes += block.entryBytes() + (long) LENGTH_BYTES * block.count();
-        rows.add(new Row(block.offset(0), appendedMin, timestampMax));
+        numbers[at] = row.firstOffset();
+        numbers[at + 1] = row.appendedMillisMin();
+        numbers[at + 2] = row.timestampMillisMax();
     }
 
     /** Adds a block that may have any times, so that no search passes over it. */
     void addUnreadable(long firstOffsetMin) {
-        rows.add(new Row(firstOffsetMin, Long.MIN_VALUE, Long.MAX_VALUE));
+        addRow(new Row(firstOffsetMin, Long.MIN_VALUE, Long.MAX_VALUE));
     }
 
     /** Replaces the estimate by the size that the segment had as it was written. */
     void setLogicalBytes(long bytes) {
         logicalBytes = bytes;
+    }
+
+    long logicalBytes() {
+        return logicalBytes;
+    }
+
+    /** The offset at which the next row starts, or else the segment's count. */
+    long endOf(int row, long count) {
+        return row + 1 < rowCount ? rows.get(row + 1).firstOffset() : count;
     }
 
     List<Row> rows() {
@@ -113,7 +162,7 @@ final class PackedIndex implements BlockCache.Cached {
 
     @Override
     public long memoryBytes() {
-        return (rows.size() + 2L) * ROW_BYTES;
+        return (long) Long.BYTES * (numbers.length + positions.length);
     }
 
     /** The count and the checksum are for the footer. */
@@ -158,8 +207,9 @@ final class PackedIndex implements BlockCache.Cached {
                                 last.firstOffset() + in.difference(),
                                 last.appendedMillisMin() + in.difference(),
                                 last.timestampMillisMax() + in.difference());
-                index.rows.add(last);
+                index.addRow(last);
             }
+            index.numbers = Arrays.copyOf(index.numbers, ROW_NUMBERS * index.rowCount);
             if (stored.format() > 1) {
                 index.positions = new long[index.rows.size() + otherBlocks(stored.format())];
                 VarBytes.Reader lengths = stored.numbers(1);

@@ -4,6 +4,7 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.engine.BatchVisitor;
 import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.engine.StorageFailures;
+import io.walrus.node.storage.packed.DescriptionCache.Reload;
 import io.walrus.node.storage.packed.PackedIndex.Row;
 import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.wal.Entry;
@@ -29,13 +30,11 @@ public final class PackedSegment {
     /** About as much as a Kafka consumer fetches from a partition. */
     private static final int AHEAD_BLOCKS = 16;
 
-    /** The cache's number for the index. */
-    private static final int INDEX = -1;
-
     private final BlockSource source;
     private final int format;
     private final long count;
     private final BlockCache cache;
+    private final DescriptionCache indexes;
     private final Runnable whenIndexDamaged;
     private final AtomicBoolean isReadingAhead = new AtomicBoolean();
 
@@ -47,11 +46,13 @@ public final class PackedSegment {
             int format,
             long count,
             BlockCache cache,
+            DescriptionCache indexes,
             Runnable whenIndexDamaged) {
         this.source = source;
         this.format = format;
         this.count = count;
         this.cache = cache;
+        this.indexes = indexes;
         this.whenIndexDamaged = whenIndexDamaged;
     }
 
@@ -64,9 +65,13 @@ public final class PackedSegment {
         return index().size(count);
     }
 
+    boolean storesSummary() {
+        return format > 1;
+    }
+
     /** The producers and transactions, if they are stored with the segment and are intact. */
     public Optional<SegmentSummary> summary() {
-        if (format == 1) {
+        if (!storesSummary()) {
             return Optional.empty();
         }
         PackedIndex index = index();
@@ -187,7 +192,8 @@ public final class PackedSegment {
 
     /** Whether a read of this many entries needs only one cached block. Does not block. */
     public boolean isDecoded(long offset, long entries) {
-        if (!(cache.find(this, INDEX) instanceof PackedIndex index)) {
+        PackedIndex index = cachedIndex();
+        if (index == null) {
             return false;
         }
         int number = index.blockOf(offset);
@@ -202,7 +208,8 @@ public final class PackedSegment {
      * block.
      */
     public void readAhead(long from, long next, Executor workers) {
-        if (!(cache.find(this, INDEX) instanceof PackedIndex index)) {
+        PackedIndex index = cachedIndex();
+        if (index == null) {
             return;
         }
         int current = index.blockOf(next);
@@ -248,41 +255,11 @@ public final class PackedSegment {
         if (first < block.count()) {
             return block.offset(first);
         }
-        return endOf(index, number);
+        return index.endOf(number, count);
     }
 
-    /** The first entry from an offset on whose timestamp is at least this, or else the count. */
-    public long offsetAtTimestamp(long from, long timestampMillis) {
-        PackedIndex index = index();
-        for (int number = index.blockOf(from); number < index.rows().size(); number++) {
-            if (index.rows().get(number).timestampMillisMax() >= timestampMillis) {
-                PackedBlock block = block(index, number);
-                for (int i = block.indexOf(from); i < block.count(); i++) {
-                    if (block.timestampMillis(i) >= timestampMillis) {
-                        return block.offset(i);
-                    }
-                }
-            }
-        }
-        return count;
-    }
-
-    /** The latest timestamp of the entries from an offset on, or -1 if there are none. */
-    public long maxTimestamp(long from) {
-        PackedIndex index = index();
-        long latest = -1;
-        for (int number = index.blockOf(from); number < index.rows().size(); number++) {
-            Row row = index.rows().get(number);
-            if (row.firstOffset() >= from && row.timestampMillisMax() < Long.MAX_VALUE) {
-                latest = Math.max(latest, row.timestampMillisMax());
-            } else {
-                PackedBlock block = block(index, number);
-                for (int i = block.indexOf(from); i < block.count(); i++) {
-                    latest = Math.max(latest, block.timestampMillis(i));
-                }
-            }
-        }
-        return latest;
+    TimestampIndex timestamps() {
+        return new TimestampIndex(index(), count, this::visit);
     }
 
     private PackedBlock block(PackedIndex index, int number) {
@@ -328,16 +305,11 @@ public final class PackedSegment {
                 WalException.Kind.DAMAGED,
                 "the compressed entries from offset %d to %d are damaged"
                         .formatted(
-                                index.rows().get(number).firstOffset(), endOf(index, number) - 1),
+                                index.rows().get(number).firstOffset(),
+                                index.endOf(number, count) - 1),
                 damage.file(),
                 damage.position(),
                 damage);
-    }
-
-    /** The offset at which the next block starts. */
-    private long endOf(PackedIndex index, int number) {
-        List<Row> rows = index.rows();
-        return number + 1 < rows.size() ? rows.get(number + 1).firstOffset() : count;
     }
 
     static void requireFirst(Row row, long firstOffset) {
@@ -349,7 +321,18 @@ public final class PackedSegment {
     }
 
     private PackedIndex index() {
-        return (PackedIndex) cache.get(this, INDEX, this::readIndex);
+        PackedIndex known = cachedIndex();
+        return known != null ? known : loadIndex();
+    }
+
+    private @Nullable PackedIndex cachedIndex() {
+        return indexes.find(this, PackedIndex.class, count);
+    }
+
+    /** The lock lets concurrent readers share one load. */
+    private synchronized PackedIndex loadIndex() {
+        PackedIndex known = cachedIndex();
+        return known != null ? known : indexes.keep(this, count, readIndex(), Reload.CHEAP);
     }
 
     /** A damaged index is rebuilt from the blocks, because this may be the only replica. */

@@ -11,6 +11,7 @@ import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.TimeSlice;
@@ -18,6 +19,7 @@ import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PackedSegments {
 
+    /** A cursor of this name on the original records that it does not compress. */
+    private static final String INCOMPRESSIBLE = "incompressible";
+
     private final Wal wal;
     private final Executor workers;
     private final DamageRecord damage;
@@ -46,11 +51,12 @@ public final class PackedSegments {
     private final BlockCodec codec;
     private final int blockBytes;
     private final BlockCache cache;
+    private final Descriptions descriptions;
     private final Scheduler scheduler;
     private final Map<StoredSegment, PackedSegment> sealed = new ConcurrentHashMap<>();
     private final Map<StoredSegment, PackedWriter> writers = new ConcurrentHashMap<>();
 
-    /** The segments that a {@code PackJob} has given up. */
+    /** The segments with an entry that a {@code PackJob} has no memory for. */
     private final Set<StoredSegment> leftAlone = ConcurrentHashMap.newKeySet();
 
     private volatile IntSupplier featureLevel = () -> 0;
@@ -71,9 +77,20 @@ public final class PackedSegments {
         this.blockBytes = options.blockBytes();
         this.cache = new BlockCache(scheduler);
         this.scheduler = scheduler;
+        this.descriptions =
+                new Descriptions(wal, this, new DescriptionCache(scheduler), blockBytes);
         var leftovers = new ArrayList<String>();
-        for (String stream : wal.topics()) {
-            SegmentStreams.packedIn(stream).ifPresent(segment -> recover(segment, leftovers));
+        Set<String> streams = wal.topics();
+        // The segments of a topic share one instance of it, and the log's names of their streams.
+        var topics = new HashMap<StoredTopic, StoredTopic>();
+        for (String stream : streams) {
+            SegmentStreams.packedIn(stream)
+                    .ifPresent(segment -> recover(sharing(topics, segment), stream, leftovers));
+        }
+        for (String stream : streams) {
+            if (SegmentStreams.describedIn(stream).filter(descriptions::isLeftover).isPresent()) {
+                leftovers.add(stream);
+            }
         }
         try {
             HeldStreams.delete(wal, leftovers);
@@ -85,8 +102,13 @@ public final class PackedSegments {
         }
     }
 
-    private void recover(StoredSegment segment, List<String> leftovers) {
-        String stream = packedStreamOf(segment);
+    private static StoredSegment sharing(
+            Map<StoredTopic, StoredTopic> topics, StoredSegment segment) {
+        StoredTopic topic = topics.computeIfAbsent(segment.topic(), first -> first);
+        return new StoredSegment(topic, segment.number(), segment.generation());
+    }
+
+    private void recover(StoredSegment segment, String stream, List<String> leftovers) {
         if (!wal.isSealed(stream)) {
             leftovers.add(stream);
             return;
@@ -108,7 +130,7 @@ public final class PackedSegments {
         if (isDamaged) {
             damage.add(segment, 0);
         }
-        open(segment, header == null ? StoredBlock.header(codec, 0) : header);
+        open(segment, stream, header == null ? StoredBlock.header(codec, 0) : header);
     }
 
     /** Returns null if the header is damaged. */
@@ -132,14 +154,15 @@ public final class PackedSegments {
         return new BlockSource.InLog(wal, packedStreamOf(segment));
     }
 
-    private void open(StoredSegment segment, StoredBlock header) {
+    private void open(StoredSegment segment, String stream, StoredBlock header) {
         sealed.put(
                 segment,
                 new PackedSegment(
-                        sourceOf(segment),
+                        new BlockSource.InLog(wal, stream),
                         header.format(),
                         header.countInHeader(),
                         cache,
+                        descriptions.cache(),
                         () -> foundDamage(segment)));
     }
 
@@ -148,9 +171,17 @@ public final class PackedSegments {
         whenDamaged.accept(segment);
     }
 
-    /** Sets the budget of the blocks that readers have decompressed. */
+    /**
+     * Sets the budget of the blocks that readers have decompressed. The cache of descriptions may
+     * take as much again.
+     */
     public void chargeTo(MemoryBudget budget) {
         cache.chargeTo(budget);
+        descriptions.cache().limitTo(budget.limitBytes());
+    }
+
+    public Descriptions descriptions() {
+        return descriptions;
     }
 
     BlockCache cache() {
@@ -348,7 +379,7 @@ public final class PackedSegments {
         String stream = packedStreamOf(segment);
         StoredBlock header = verify(sourceOf(segment));
         wal.seal(stream);
-        open(segment, header);
+        open(segment, stream, header);
         if (!wal.exists(stream)) {
             sealed.remove(segment);
             throw new SegmentStateException(segment + " was deleted while it was being sealed");
@@ -357,6 +388,10 @@ public final class PackedSegments {
             damage.replaced(segment);
         }
         deleteOriginal(segment);
+        if (header.format() > 1) {
+            descriptions.cache().markStored(segment);
+            descriptions.delete(segment);
+        }
     }
 
     /**
@@ -404,8 +439,14 @@ public final class PackedSegments {
         leftAlone.add(segment);
     }
 
+    /** Like {@link #leaveAlone}, but it lasts beyond a restart. It may block. */
+    public void markIncompressible(StoredSegment segment) {
+        wal.commit(streamOf(segment), INCOMPRESSIBLE, 0);
+    }
+
     public boolean isLeftAlone(StoredSegment segment) {
-        return leftAlone.contains(segment);
+        return leftAlone.contains(segment)
+                || HeldStreams.hasCursor(wal, streamOf(segment), INCOMPRESSIBLE);
     }
 
     public void deleteOriginal(StoredSegment segment) {
@@ -438,6 +479,8 @@ public final class PackedSegments {
         HeldStreams.delete(wal, List.of(packedStreamOf(segment)));
         sealed.remove(segment);
         leftAlone.remove(segment);
+        descriptions.delete(segment);
+        descriptions.cache().forget(segment);
     }
 
     void closed(StoredSegment segment, PackedWriter writer) {
@@ -446,5 +489,6 @@ public final class PackedSegments {
 
     public void close() {
         cache.clear();
+        descriptions.cache().close();
     }
 }

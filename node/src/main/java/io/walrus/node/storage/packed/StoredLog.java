@@ -26,6 +26,11 @@ public final class StoredLog implements SegmentLog {
         this.packed = packed;
     }
 
+    /** What is known about the sealed segments without reading them. */
+    public DescriptionCache cache() {
+        return packed.descriptions().cache();
+    }
+
     @Override
     public long visit(StoredSegment segment, long offset, EntryVisitor visitor) {
         return visit(segment, offset, visitor, true);

@@ -18,8 +18,4 @@ public record SegmentSummary(Buffer producers, SegmentTransactions transactions)
                         producers ->
                                 new SegmentSummary(Buffer.buffer(producers), table.transactions()));
     }
-
-    public long memoryBytes() {
-        return producers.length() + transactions.memoryBytes();
-    }
 }

@@ -6,12 +6,10 @@ import io.walrus.metadata.TransactionCheckpoint.Open;
 import io.walrus.metadata.TransactionCheckpoint.Status;
 import io.walrus.node.storage.format.VarBytes;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * What one segment's own entries show about its transactions. Committed ones take no memory. Any
@@ -22,7 +20,7 @@ public final class SegmentTransactions {
     /** A segment with this many aborted transactions is full. */
     private static final int ABORTED_MAX = 20_000;
 
-    private static final int BYTES_PER_TRANSACTION = 64;
+    private static final int BYTES_PER_UNFINISHED = 96;
 
     /** The transactions without a marker among a segment's first {@code count} entries. */
     public record Prefix(long count, List<Open> unfinished) {}
@@ -30,7 +28,11 @@ public final class SegmentTransactions {
     private record First(long producer, long offset) {}
 
     private final Map<Long, First> unfinished = new LinkedHashMap<>();
-    private final Set<Long> aborted = new HashSet<>();
+
+    /** The first {@code abortedCount} are in use, in ascending order. */
+    private long[] aborted = {};
+
+    private int abortedCount;
 
     /** The offset after the last transactional entry. */
     private long end;
@@ -44,10 +46,28 @@ public final class SegmentTransactions {
 
     public synchronized void addMarker(long transaction, boolean commits, long offset) {
         if (unfinished.remove(transaction) != null && !commits) {
-            aborted.add(transaction);
-            isFull = aborted.size() >= ABORTED_MAX;
+            addAborted(transaction);
+            isFull = abortedCount >= ABORTED_MAX;
         }
         end = offset + 1;
+    }
+
+    /** Transactions end roughly in the order of their numbers, so few have to move. */
+    private void addAborted(long transaction) {
+        int at = -indexOfAborted(transaction) - 1;
+        if (at < 0) {
+            return;
+        }
+        if (abortedCount == aborted.length) {
+            aborted = Arrays.copyOf(aborted, abortedCount + abortedCount / 2 + 4);
+        }
+        System.arraycopy(aborted, at, aborted, at + 1, abortedCount - at);
+        aborted[at] = transaction;
+        abortedCount++;
+    }
+
+    private int indexOfAborted(long transaction) {
+        return Arrays.binarySearch(aborted, 0, abortedCount, transaction);
     }
 
     /** The status of a transaction that has a record here; it is open until its marker is here. */
@@ -55,7 +75,7 @@ public final class SegmentTransactions {
         if (unfinished.containsKey(transaction)) {
             return Status.OPEN;
         }
-        return aborted.contains(transaction) ? Status.ABORTED : Status.COMMITTED;
+        return indexOfAborted(transaction) >= 0 ? Status.ABORTED : Status.COMMITTED;
     }
 
     /** The transactions without a marker, oldest first, given the number of this segment. */
@@ -92,7 +112,7 @@ public final class SegmentTransactions {
                     VarBytes.append(out, first.offset());
                 });
         long last = 0;
-        for (long transaction : new TreeSet<>(aborted)) {
+        for (long transaction : Arrays.copyOf(aborted, abortedCount)) {
             VarBytes.append(out, transaction - last);
             last = transaction;
         }
@@ -109,7 +129,7 @@ public final class SegmentTransactions {
         long transaction = 0;
         while (!in.isAtEnd()) {
             transaction += in.number();
-            decoded.aborted.add(transaction);
+            decoded.addAborted(transaction);
         }
         return decoded;
     }
@@ -119,6 +139,6 @@ public final class SegmentTransactions {
     }
 
     public synchronized long memoryBytes() {
-        return (long) BYTES_PER_TRANSACTION * (unfinished.size() + aborted.size());
+        return (long) BYTES_PER_UNFINISHED * unfinished.size() + (long) Long.BYTES * aborted.length;
     }
 }

@@ -17,6 +17,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.StoredLog;
+import io.walrus.node.storage.packed.TimestampIndex;
 import io.walrus.node.storage.producer.SegmentTransactions;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.TransactionFilter.Action;
@@ -78,7 +79,6 @@ public final class SegmentReads {
             PackedSegments packed,
             ReplicaStore replicas,
             SegmentWriters writers,
-            EntryFinder finder,
             Executor workers,
             boolean readsMemory,
             WarmRanges warm,
@@ -89,7 +89,7 @@ public final class SegmentReads {
         this.forms = new StoredLog(wal, packed);
         this.replicas = replicas;
         this.writers = writers;
-        this.finder = finder;
+        this.finder = new EntryFinder(forms, replicas);
         this.workers = workers;
         this.readsMemory = readsMemory;
         this.warm = warm;
@@ -202,12 +202,12 @@ public final class SegmentReads {
      * Looks up the first entry, from an offset on, whose timestamp is at least this. An entry
      * without a timestamp of its own counts with its append time.
      *
-     * @return the entry's offset, or the segment's count if there is none; empty unless the segment
-     *     is packed here, since the other form has no index
+     * @return the entry's offset, or the segment's count if there is none; empty if the segment has
+     *     no index here
      */
     public CompletionStage<OptionalLong> offsetAtTimestamp(
             StoredSegment segment, long fromOffset, long timestampMillis) {
-        return lookUp(segment, blocks -> blocks.offsetAtTimestamp(fromOffset, timestampMillis));
+        return lookUp(segment, index -> index.offsetAt(fromOffset, timestampMillis));
     }
 
     /**
@@ -215,28 +215,31 @@ public final class SegmentReads {
      * there are no such entries.
      */
     public CompletionStage<OptionalLong> maxTimestamp(StoredSegment segment, long fromOffset) {
-        return lookUp(segment, blocks -> blocks.maxTimestamp(fromOffset));
+        return lookUp(segment, index -> index.latest(fromOffset));
     }
 
     private CompletionStage<OptionalLong> lookUp(
-            StoredSegment segment, ToLongFunction<PackedSegment> search) {
-        PackedSegment blocks = packed.find(segment);
-        if (blocks == null || blocks.count() == 0) {
-            return CompletableFuture.completedStage(OptionalLong.empty());
-        }
-        return CompletableFuture.supplyAsync(
-                () -> OptionalLong.of(replicas.read(segment, 0, () -> search.applyAsLong(blocks))),
-                workers);
+            StoredSegment segment, ToLongFunction<TimestampIndex> search) {
+        Supplier<OptionalLong> inIndex =
+                () ->
+                        packed.descriptions().timestamps(segment, sealedCount(segment)).stream()
+                                .mapToLong(search)
+                                .findAny();
+        return CompletableFuture.supplyAsync(() -> replicas.read(segment, 0, inIndex), workers);
+    }
+
+    /** The count that the description of a sealed segment must have. */
+    private long sealedCount(StoredSegment segment) {
+        return agreedCount.apply(segment).orElseGet(() -> replicas.count(segment));
     }
 
     /**
-     * The offset of a numbered entry in a sealed segment, if it has that entry. This reads the
-     * segment, unless it was recently sealed here.
+     * The offset of a numbered entry in a sealed segment, if it has that entry.
      *
      * @return fails with an {@link IllegalStateException} while that cannot be determined
      */
     public CompletionStage<OptionalLong> find(StoredSegment segment, ProducerSequence mark) {
-        return finder.find(segment, mark)
+        return finder.find(segment, mark, () -> sealedCount(segment))
                 .thenApply(
                         offset ->
                                 offset.orElse(Long.MAX_VALUE) < wholeCount(segment)

@@ -2,7 +2,6 @@ package io.walrus.node.storage.write;
 
 import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
-import io.walrus.node.storage.copy.EntryFinder;
 import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.DiskWatch;
@@ -51,7 +50,6 @@ public final class SegmentWriters {
     private final Wal wal;
     private final Executor workers;
     private final ReplicaStore replicas;
-    private final EntryFinder finder;
     private final Factory factory;
     private final WriteGate lease;
     private final DiskWatch disk;
@@ -66,7 +64,6 @@ public final class SegmentWriters {
             Wal wal,
             Executor workers,
             ReplicaStore replicas,
-            EntryFinder finder,
             Factory factory,
             WriteGate lease,
             DiskWatch disk,
@@ -75,7 +72,6 @@ public final class SegmentWriters {
         this.wal = wal;
         this.workers = workers;
         this.replicas = replicas;
-        this.finder = finder;
         this.factory = factory;
         this.lease = lease;
         this.disk = disk;
@@ -214,7 +210,6 @@ public final class SegmentWriters {
                                 () -> {
                                     long count = sealStream(segment);
                                     if (writer != null) {
-                                        finder.remember(segment, writer.producers());
                                         rememberProducers(segment, count, writer);
                                     }
                                     writers.remove(segment);

@@ -13,7 +13,17 @@ class StoredStreamTest {
     private static final StoredTopic TOPIC = new StoredTopic("a.1", 7);
 
     @ParameterizedTest
-    @ValueSource(strings = {"events", "e.", "c.", "e.mails", "e.mails.new.x", "c.x.y", "e.1.2"})
+    @ValueSource(
+            strings = {
+                "events",
+                "e.",
+                "c.",
+                "e.mails",
+                "e.mails.new.x",
+                "c.x.y",
+                "e.1.2",
+                "d.mails.1.2"
+            })
     void aTopicOfAnApplicationIsNoStreamOfANode(String name) {
         assertThat(StoredStream.named(name)).isEmpty();
     }

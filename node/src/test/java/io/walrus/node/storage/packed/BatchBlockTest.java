@@ -156,6 +156,7 @@ final class BatchBlockTest {
                             2,
                             source.footer.count(),
                             new BlockCache(new ManualScheduler()),
+                            new DescriptionCache(new ManualScheduler()),
                             () -> {});
 
             assertThat(segment.entries(entries.get(50).offset(), 1))

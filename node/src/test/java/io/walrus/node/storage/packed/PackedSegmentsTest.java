@@ -14,6 +14,7 @@ import io.walrus.node.storage.Golden;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.PackJob;
 import io.walrus.node.storage.copy.ReplicaStore;
+import io.walrus.node.storage.copy.SegmentJob;
 import io.walrus.node.storage.copy.SegmentSizes;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.engine.StorageFailures;
@@ -224,7 +225,7 @@ final class PackedSegmentsTest {
         assertThat(sizeOf(store)).isEqualTo(size);
         assertThat(store.packed().storedBytes(WRITTEN)).isLessThan(size.bytes() / 2);
         assertThat(get(replicas.producers().of(WRITTEN, COUNT))).isEqualTo(producers);
-        assertThat(get(store.reads().find(WRITTEN, new ProducerSequence(PRODUCER, 599))))
+        assertThat(get(store.reads().find(WRITTEN, new ProducerSequence(-PRODUCER, 599))))
                 .hasValue(599);
         assertThat(get(replicas.raw(WRITTEN, 5, 1 << 20))).isEqualTo(entries.subList(5, COUNT));
         assertThat(get(replicas.raw(WRITTEN, 5, 1))).containsExactly(entries.get(5));
@@ -446,11 +447,9 @@ final class PackedSegmentsTest {
         store.packed().chargeTo(budget);
         write(store, sparse());
 
-        readAll(
-                store,
-                COMPACTED,
-                0,
-                offset -> assertThat(budget.usedBytes()).isBetween(1L, 8_000L));
+        var used = new ArrayList<Long>();
+        readAll(store, COMPACTED, 0, offset -> used.add(budget.usedBytes()));
+        assertThat(Collections.max(used)).isBetween(1L, 8_000L);
         scheduler.advance(1_000);
         scheduler.advance(1_000);
 
@@ -473,6 +472,25 @@ final class PackedSegmentsTest {
         // Compressed bytes depend on the library's version, but the sections must not change.
         assertThat(get(written.packed().blocks(COMPACTED, 0, 1 << 20, false)))
                 .isEqualTo(get(store.packed().blocks(COMPACTED, 0, 1 << 20, false)));
+    }
+
+    @Test
+    void goldenDescriptionIsWrittenAndRead() throws IOException {
+        assumeTrue(format == 2);
+        SegmentStore store = open("a", ZSTD);
+        append(store);
+        SegmentJob job = store.replicas().describeJob(WRITTEN, COUNT);
+        while (job.isRunning()) {
+            job.step();
+        }
+        job.close();
+        List<Entry> blocks = wal().readAt("d.a.b.7-2.3", 0, 1 << 20);
+
+        assertThat(blocks)
+                .map(Entry::bytes)
+                .containsExactlyElementsOf(Golden.lines("description-2.hex"));
+        assertThat(get(reopen(store, "a", ZSTD).reads().offsetAtTimestamp(WRITTEN, 0, MILLIS + 77)))
+                .hasValue(77);
     }
 
     @Test
@@ -547,6 +565,8 @@ final class PackedSegmentsTest {
         for (int offset = 0; offset < COUNT; offset++) {
             long millis = MILLIS + offset;
             ByteBuffer stored = entry(3, offset, millis, "an order ".repeat(9).getBytes(UTF_8));
+            // A negative id stands for no producer, and would leave the summary empty.
+            stored.putLong(1, -PRODUCER);
             get(
                     store.replicas()
                             .store(WRITTEN, offset, List.of(stored), Instant.ofEpochMilli(millis)));

@@ -13,14 +13,14 @@ import io.walrus.node.plane.IndexedTimestamp;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.DescriptionCache;
+import io.walrus.node.storage.packed.DescriptionCache.Reload;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,16 +31,13 @@ import org.apache.kafka.common.protocol.Errors;
  * Finds the first record whose producer timestamp is at or after a time, or is the latest.
  *
  * <p>Producer timestamps are in no order, so a search visits the segments one by one. The index of
- * a compressed segment says where to start reading, if at all. Any other segment is scanned, and
- * skipped in later searches if its latest timestamp is too early. Any thread may call; the lock
- * guards those remembered timestamps.
+ * a sealed segment says where to start reading, if at all. A segment without an index is scanned.
+ * Either is skipped in later searches if its latest timestamp is too early. Any thread may call.
  *
  * <p>{@code offsetsForTimes} starts {@code message.timestamp.after.max.ms} before the given time,
  * so it can miss a native record whose timestamp lies further ahead of its append.
  */
 final class TimestampSearch {
-
-    private static final int SEGMENTS_REMEMBERED_MAX = 10_000;
 
     /** One read occupies a storage worker for at most this many bytes. */
     private static final int READ_BYTES = 1 << 20;
@@ -48,8 +45,10 @@ final class TimestampSearch {
     /** A record that was found. */
     record Found(long topicOffset, long timestampMillis, int leaderEpoch) {}
 
+    /** The latest timestamp of a whole segment, which may be on another node. */
+    private record Latest(long millis) implements DescriptionCache.Item {}
+
     private final KafkaServices services;
-    private final Map<StoredSegment, Long> latestBySegment = new LinkedHashMap<>();
 
     TimestampSearch(KafkaServices services) {
         this.services = services;
@@ -107,15 +106,13 @@ final class TimestampSearch {
                 .thenCompose(reserved -> reserved.closeAfter(search));
     }
 
-    private synchronized long rememberedLatest(StoredSegment segment) {
-        return latestBySegment.getOrDefault(segment, Long.MAX_VALUE);
+    private long rememberedLatest(StoredSegment segment) {
+        Latest known = services.plane().descriptions().find(segment, Latest.class, 0);
+        return known == null ? Long.MAX_VALUE : known.millis();
     }
 
-    private synchronized void remember(StoredSegment segment, long latestMillis) {
-        latestBySegment.put(segment, latestMillis);
-        if (latestBySegment.size() > SEGMENTS_REMEMBERED_MAX) {
-            latestBySegment.remove(latestBySegment.keySet().iterator().next());
-        }
+    private void remember(StoredSegment segment, long latestMillis) {
+        services.plane().descriptions().keep(segment, 0, new Latest(latestMillis), Reload.COSTLY);
     }
 
     private static long timestampOf(ByteBuffer record, int start, long appendedMillis) {
