@@ -517,8 +517,8 @@ public final class Wal implements Closeable {
     }
 
     /**
-     * Deletes several topics like {@link #delete}, with one sync. Each topic succeeds or fails on
-     * its own.
+     * Deletes several topics like {@link #delete}, with one sync for every 1,024. Each topic
+     * succeeds or fails on its own.
      *
      * @return the failure of each topic for which {@code delete} would have thrown
      */

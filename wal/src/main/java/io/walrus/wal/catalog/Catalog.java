@@ -3,6 +3,7 @@ package io.walrus.wal.catalog;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalException.Kind;
+import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.format.CatalogFormat;
@@ -14,12 +15,14 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The streams, where they start and end, and the slots of their cursors. Thread-safe.
@@ -43,14 +46,23 @@ public final class Catalog implements Closeable {
 
     private static final long COMPACT_RECORDS_MIN = 1024;
 
-    private final CatalogFile file;
+    /** Replaced under both locks. */
+    private CatalogFile file;
+
     private final CatalogState state;
     private final Optional<RecoveryReport.Cut> cut;
     private final int healed;
     private final Object forcing = new Object();
     private long written;
     private volatile long durable;
+    private volatile boolean isDirty;
     private WalException failure;
+
+    /** The changes since a running compaction took its snapshot. */
+    private @Nullable List<CatalogRecord> sinceSnapshot;
+
+    /** Raised after a failed compaction, so that not every change repeats it. */
+    private long compactAbove = COMPACT_RECORDS_MIN;
 
     private Catalog(CatalogFile file, CatalogScan scan, long sequence) {
         this.file = file;
@@ -293,7 +305,11 @@ public final class Catalog implements Closeable {
             throw fail("write the catalog", failed);
         }
         written++;
+        isDirty = true;
         state.apply(record);
+        if (sinceSnapshot != null) {
+            sinceSnapshot.add(record);
+        }
     }
 
     private long spareBytes(int fixedBytes) {
@@ -340,13 +356,82 @@ public final class Catalog implements Closeable {
             } catch (IOException failed) {
                 throw fail("sync the catalog", failed);
             }
-            durable = upTo;
+            synchronized (this) {
+                durable = upTo;
+                isDirty = durable < written;
+            }
         }
     }
 
     /** Whether there are changes that a power cut could take. */
-    public synchronized boolean isDirty() {
-        return durable < written;
+    public boolean isDirty() {
+        return isDirty;
+    }
+
+    /** Whether most records are obsolete. */
+    public synchronized boolean isCompactionDue() {
+        return written > compactAbove && written > 2 * state.recordsMax();
+    }
+
+    /**
+     * Replaces the file with one that has no obsolete records. Changes continue while most of it is
+     * written. Calls must not overlap.
+     *
+     * @throws WalException FAILED if it is unknown which file is the catalog; after any other
+     *     failure, the old one stays in use
+     */
+    public void compact(Disk disk, Path dir, long nowMillis) {
+        List<CatalogRecord> live;
+        long nextStreamId;
+        long spareBytes;
+        synchronized (this) {
+            live = state.records();
+            nextStreamId = state.nextStreamId();
+            spareBytes = spareBytes(SPARE_BYTES);
+            sinceSnapshot = new ArrayList<>();
+            compactAbove = written + Math.max(COMPACT_RECORDS_MIN, live.size());
+        }
+        CatalogFile fresh = null;
+        try {
+            fresh = CatalogFile.beside(disk, dir, live, nextStreamId, nowMillis);
+            fresh.reserve(spareBytes, spareBytes);
+            fresh.force();
+            synchronized (forcing) {
+                switchTo(fresh, live.size(), disk, dir);
+            }
+        } catch (IOException refused) {
+            Closeables.allAfter(refused, fresh, () -> CatalogFile.deleteTemporary(disk, dir));
+            throw DiskErrors.of("compact the catalog", dir, refused);
+        } catch (RuntimeException | Error failed) {
+            Closeables.allAfter(failed, fresh);
+            throw failed;
+        } finally {
+            synchronized (this) {
+                sinceSnapshot = null;
+            }
+        }
+    }
+
+    private synchronized void switchTo(CatalogFile fresh, long copied, Disk disk, Path dir)
+            throws IOException {
+        requireWorking();
+        if (!sinceSnapshot.isEmpty()) {
+            fresh.copy(sinceSnapshot, copied);
+            fresh.reserve(spareBytes(SPARE_BYTES), spareBytes(SPARE_BYTES));
+            fresh.force();
+        }
+        try {
+            // Windows cannot replace a file that is open.
+            file.close();
+            fresh.install(disk, dir);
+        } catch (IOException failed) {
+            throw fail("replace the catalog", failed);
+        }
+        file = fresh;
+        written = copied + sinceSnapshot.size();
+        durable = written;
+        isDirty = false;
+        compactAbove = COMPACT_RECORDS_MIN;
     }
 
     /** Closes the file without forcing it. */

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * {@code catalog.log}. Zeros are written ahead of its end, so that a full disk refuses to grow the
@@ -51,30 +52,73 @@ final class CatalogFile implements Closeable {
      */
     static CatalogFile replace(Disk disk, Path dir, CatalogState state, long nowMillis)
             throws IOException {
-        Path fresh = dir.resolve(LogLayout.fresh(LogLayout.CATALOG));
-        if (disk.exists(fresh)) {
-            disk.delete(fresh);
-        }
-        DiskFile file = disk.create(fresh);
+        CatalogFile fresh = beside(disk, dir, state.records(), state.nextStreamId(), nowMillis);
         try {
-            var written = new CatalogFile(dir.resolve(LogLayout.CATALOG), file, 0, 0);
-            written.fill(FIRST_BYTES);
-            written.append(
-                    CatalogFormat.bytesOf(
-                            new CatalogFormat.Header(1, state.nextStreamId(), nowMillis)));
-            for (CatalogRecord record : state.records()) {
-                ByteBuffer bytes = CatalogFormat.bytesOf(record);
-                written.reserve(bytes.remaining(), bytes.remaining());
-                written.append(bytes);
-            }
-            file.force();
-            disk.rename(fresh, written.path);
-            disk.syncDirectory(dir);
-            return written;
+            fresh.force();
+            fresh.install(disk, dir);
+            return fresh;
         } catch (IOException | RuntimeException | Error failed) {
-            file.close();
+            fresh.close();
             throw failed;
         }
+    }
+
+    /** Writes a catalog under a temporary name, without a sync. */
+    static CatalogFile beside(
+            Disk disk, Path dir, List<CatalogRecord> records, long nextStreamId, long nowMillis)
+            throws IOException {
+        deleteTemporary(disk, dir);
+        var fresh =
+                new CatalogFile(
+                        dir.resolve(LogLayout.CATALOG), disk.create(temporaryIn(dir)), 0, 0);
+        try {
+            fresh.fill(FIRST_BYTES);
+            fresh.append(
+                    CatalogFormat.bytesOf(new CatalogFormat.Header(1, nextStreamId, nowMillis)));
+            fresh.copy(records, 0);
+            return fresh;
+        } catch (IOException | RuntimeException | Error failed) {
+            fresh.close();
+            throw failed;
+        }
+    }
+
+    /**
+     * Appends records after a sequence number. All are durable before the file gets its name, so
+     * they say that a gap before them is damage.
+     */
+    void copy(List<CatalogRecord> records, long lastSequence) throws IOException {
+        long before = lastSequence;
+        for (CatalogRecord one : records) {
+            ByteBuffer bytes =
+                    CatalogFormat.bytesOf(
+                            new CatalogRecord(
+                                    one.kind(),
+                                    before + 1,
+                                    before,
+                                    one.streamId(),
+                                    one.number(),
+                                    one.name()));
+            reserve(bytes.remaining(), bytes.remaining());
+            append(bytes);
+            before++;
+        }
+    }
+
+    /** Durably replaces the catalog with this file, which must be synced. */
+    void install(Disk disk, Path dir) throws IOException {
+        disk.rename(temporaryIn(dir), path);
+        disk.syncDirectory(dir);
+    }
+
+    static void deleteTemporary(Disk disk, Path dir) throws IOException {
+        if (disk.exists(temporaryIn(dir))) {
+            disk.delete(temporaryIn(dir));
+        }
+    }
+
+    private static Path temporaryIn(Path dir) {
+        return dir.resolve(LogLayout.fresh(LogLayout.CATALOG));
     }
 
     ByteBuffer readAll() throws IOException {

@@ -108,6 +108,11 @@ final class CatalogState {
         return new TreeMap<>(slots.getOrDefault(id, Collections.emptySortedMap()));
     }
 
+    /** Returns an upper bound for the size of {@link #records}. */
+    long recordsMax() {
+        return 3L * names.size() + taken.cardinality();
+    }
+
     /** The fewest records that add up to the same, numbered from 1. */
     List<CatalogRecord> records() {
         List<CatalogRecord> all = new ArrayList<>();

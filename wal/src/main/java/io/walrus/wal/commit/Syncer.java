@@ -255,7 +255,7 @@ public final class Syncer {
             works.add(
                     () -> {
                         syncFiles(files.subList(0, last));
-                        if (isThere(files.get(last))) {
+                        if (files.get(last).needsSync()) {
                             written.add(write(files.get(last), new HashSet<>()));
                         }
                     });
@@ -307,16 +307,11 @@ public final class Syncer {
     }
 
     private void syncFile(DirtyFiles.Dirty next, Set<Path> syncedDirs) throws IOException {
-        if (isThere(next)) {
+        if (next.needsSync()) {
             Written written = write(next, syncedDirs);
             timed(() -> next.file().bytes().force(written.bytes()));
             synced(written);
         }
-    }
-
-    /** Files are removed under this monitor; a removed file needs no sync. */
-    private static boolean isThere(DirtyFiles.Dirty next) {
-        return !next.stream().isRemoved() && next.stream().chain().holds(next.file());
     }
 
     private Written write(DirtyFiles.Dirty next, Set<Path> syncedDirs) throws IOException {

@@ -21,6 +21,7 @@ import io.walrus.wal.file.DirectFiles;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.file.ReservedSpace;
+import io.walrus.wal.file.SealedFiles;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.file.TailFiles;
 import io.walrus.wal.file.WriteBuffers;
@@ -81,6 +82,7 @@ public final class Engine {
     private final LogHealth health;
     private final DirtyFiles dirty;
     private final AtomicBoolean cursorsDirty = new AtomicBoolean();
+    private final AtomicBoolean isCompacting = new AtomicBoolean();
     private final EnginePool preparer;
     private final EnginePool maker;
     private final EnginePool journalMaker;
@@ -92,6 +94,7 @@ public final class Engine {
     private final StreamContext services;
     private final WriteBuffers tails;
     private final DirectFiles directFiles;
+    private final SealedFiles sealedFiles;
     private final ReservedSpace reserve;
     private final SharedLogs sharedLogs;
     private final SharedLogCleaner cleaner;
@@ -147,6 +150,7 @@ public final class Engine {
                         : WriteBuffers.withTailFiles(new TailFiles(disk, dir), options.fileBytes());
         this.reserve = new ReservedSpace(disk, options);
         var files = new FileFactory(disk, options.backend(), options.fileBytes(), openFiles, tails);
+        this.sealedFiles = new SealedFiles(dir, files, options.observer());
         WriteBuffers sharedBuffers =
                 each
                         ? WriteBuffers.journaled(
@@ -185,7 +189,7 @@ public final class Engine {
                         files, options::retentionOf, options.observer(), sharedLogs);
         this.cleaner = new SharedLogCleaner(this, sharedLogs, runtime.pool("cleaner", 1));
         try {
-            left.recoverStreams(services, sharedLogs, streams);
+            left.recoverStreams(services, sharedLogs, sealedFiles, streams);
         } catch (IOException | RuntimeException | Error failed) {
             allStreams().forEach(stream -> Closeables.allAfter(failed, stream.chain()::close));
             Closeables.allAfter(failed, journal == null ? null : journal::close);
@@ -346,6 +350,38 @@ public final class Engine {
                 () -> {
                     change.run();
                     return null;
+                });
+    }
+
+    /** Rewrites the catalog in the background if most of its records are obsolete. */
+    void compactCatalogIfDue() {
+        if (catalog.isCompactionDue() && isCompacting.compareAndSet(false, true)) {
+            preparer.execute(this::compactCatalog);
+        }
+    }
+
+    private void compactCatalog() {
+        Path dir = options.directory();
+        inBackground(
+                dir.resolve(LogLayout.CATALOG),
+                () ->
+                        failingForGood(
+                                () -> {
+                                    catalog.compact(disk, dir, options.clock().millis());
+                                    return null;
+                                }));
+        isCompacting.set(false);
+    }
+
+    /** Unmapping a large stream takes long, so its seal does not wait for that. */
+    void unloadSoon(Stream sealed) {
+        preparer.execute(
+                () -> {
+                    try {
+                        sealed.unload(sealedFiles);
+                    } catch (RuntimeException | Error unexpected) {
+                        health.fail(unexpected);
+                    }
                 });
     }
 
@@ -516,6 +552,10 @@ public final class Engine {
 
     public LogHealth health() {
         return health;
+    }
+
+    SealedFiles sealedFiles() {
+        return sealedFiles;
     }
 
     Syncer syncer() {

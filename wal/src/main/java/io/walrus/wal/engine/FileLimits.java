@@ -29,8 +29,9 @@ public final class FileLimits {
         }
     }
 
-    /** Closes the handles that were not used since the previous call. */
+    /** Closes the handles and the sealed files that were not used since the previous call. */
     public void closeIdleFiles() {
+        engine.whileOpen(engine.sealedFiles()::unloadIdle);
         engine.whileOpen(handles::closeUnused);
     }
 

@@ -2,6 +2,7 @@ package io.walrus.wal.engine;
 
 import io.walrus.wal.WalException;
 import io.walrus.wal.commit.Flusher;
+import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.CatalogRecord;
 import io.walrus.wal.stream.FileChain;
@@ -27,9 +28,12 @@ import org.jspecify.annotations.Nullable;
  * catalogue is synced before any file is removed.
  *
  * <p>Seals and deletions are queued. The flusher takes all that wait, from every caller, and makes
- * them durable with one sync of the catalogue.
+ * them durable with one sync of the catalogue. The caller removes the files of deleted streams
+ * itself, so that no sync waits for that.
  */
 public final class StreamLifecycle {
+    /** Other work gets the flusher after it has recorded this many deletions of one caller. */
+    private static final int DELETIONS_AT_ONCE = 1_024;
 
     private final Engine engine;
     private final Queue<Change> seals = new ConcurrentLinkedQueue<>();
@@ -40,6 +44,10 @@ public final class StreamLifecycle {
         final Stream stream;
         final long endOffset;
         boolean isWritten;
+
+        /** This change has deleted the stream, so its caller must remove the files. */
+        boolean hasDeleted;
+
         @Nullable WalException refusal;
 
         Change(Stream stream, long endOffset) {
@@ -159,7 +167,7 @@ public final class StreamLifecycle {
             Stream stream = change.stream;
             if (!stream.isSealRecorded()) {
                 stream.sealRecorded();
-                giveBackTheRest(stream.chain());
+                giveBackTheRest(stream);
                 engine.options().observer().sealed(stream.name(), change.endOffset);
             }
         }
@@ -201,9 +209,17 @@ public final class StreamLifecycle {
     }
 
     /** The seal is durable: a disk that takes nothing back undoes nothing. */
-    private void giveBackTheRest(FileChain chain) {
+    private void giveBackTheRest(Stream stream) {
+        FileChain chain = stream.chain();
         try {
-            engine.syncer().exclusively(chain::finish);
+            engine.syncer()
+                    .exclusively(
+                            () -> {
+                                chain.finish();
+                                chain.seal(engine.sealedFiles());
+                                engine.dirty().purgeAfter(1);
+                            });
+            engine.unloadSoon(stream);
         } catch (IOException later) {
             engine.options().observer().leftBehind(chain.dir(), later);
         }
@@ -227,9 +243,19 @@ public final class StreamLifecycle {
         throwAny(deleteAll(List.of(stream)));
     }
 
-    /** Deletes streams with one sync, and returns the failures by topic name. */
-    public Map<String, WalException> deleteAll(Collection<Stream> streams) {
+    /** Deletes streams with shared syncs, and returns the failures by topic name. */
+    public Map<String, WalException> deleteAll(List<Stream> streams) {
         Map<String, WalException> refusals = new LinkedHashMap<>();
+        for (int from = 0; from < streams.size(); from += DELETIONS_AT_ONCE) {
+            delete(
+                    streams.subList(from, Math.min(streams.size(), from + DELETIONS_AT_ONCE)),
+                    refusals);
+        }
+        engine.cleaner().nowIfShortOfSpace();
+        return refusals;
+    }
+
+    private void delete(List<Stream> streams, Map<String, WalException> refusals) {
         List<Change> changes = new ArrayList<>();
         try {
             engine.health().requireHealthy();
@@ -241,12 +267,10 @@ public final class StreamLifecycle {
                 engine.streamCursors().awaitMoves(stream);
             }
             engine.whileOpen(
-                    () ->
-                            submit(
-                                    changes,
-                                    deletions,
-                                    all -> engine.syncer().exclusively(() -> remove(all)),
-                                    refusals));
+                    () -> {
+                        submit(changes, deletions, this::recordDeletions, refusals);
+                        removeFiles(changes);
+                    });
         } catch (WalException refused) {
             streams.forEach(stream -> refusals.putIfAbsent(stream.name(), refused));
         }
@@ -255,26 +279,45 @@ public final class StreamLifecycle {
                 change.stream.markDeleted(!isListed(change.stream) || engine.health().isFailed());
             }
         }
-        engine.cleaner().nowIfShortOfSpace();
-        return refusals;
     }
 
     private boolean isListed(Stream stream) {
         return engine.find(stream.name()) == stream;
     }
 
-    private void remove(List<Change> changes) {
+    private void recordDeletions(List<Change> changes) throws IOException {
         List<Change> due = changes.stream().filter(one -> isListed(one.stream)).toList();
-        Set<Stream> removed = streamsOf(record(CatalogRecord.Kind.DELETED, due));
-        for (Stream stream : removed) {
-            engine.forget(stream);
-            stream.markRemoved();
-            engine.streamCursors().forget(stream);
-            removeFiles(stream);
-            engine.options().observer().deleted(stream.name());
+        List<Change> recorded = record(CatalogRecord.Kind.DELETED, due);
+        engine.syncer().exclusively(() -> forget(recorded));
+    }
+
+    private void forget(List<Change> deleted) {
+        for (Change change : deleted) {
+            change.hasDeleted = true;
+            engine.forget(change.stream);
+            change.stream.markRemoved();
+            engine.streamCursors().forget(change.stream);
         }
-        if (!removed.isEmpty()) {
-            afterRemoval(removed);
+        engine.dirty().purgeAfter(deleted.size());
+    }
+
+    private void removeFiles(List<Change> changes) {
+        List<Stream> deleted =
+                changes.stream().filter(one -> one.hasDeleted).map(one -> one.stream).toList();
+        try {
+            for (Stream stream : deleted) {
+                removeFiles(stream);
+                engine.options().observer().deleted(stream.name());
+            }
+            if (!deleted.isEmpty()) {
+                afterRemoval();
+            }
+        } catch (RuntimeException | Error unexpected) {
+            // The log no longer lists these streams, so nothing else would close their files.
+            deleted.forEach(stream -> Closeables.allAfter(unexpected, stream::closeFiles));
+            WalException failed = engine.health().fail(unexpected);
+            engine.health().reported();
+            throw failed;
         }
     }
 
@@ -285,7 +328,8 @@ public final class StreamLifecycle {
         engine.sharedLogs().all().remove(log);
         stream.markRemoved();
         removeFiles(stream);
-        afterRemoval(Set.of(stream));
+        engine.dirty().purgeAfter(1);
+        afterRemoval();
     }
 
     /** The deletion is recorded, so the next opening removes what cannot be removed now. */
@@ -331,7 +375,8 @@ public final class StreamLifecycle {
         for (StreamFile file : stream.truncateBefore(offset)) {
             removeFile(stream, file);
         }
-        afterRemoval(Set.of(stream));
+        engine.dirty().purgeAfter(1);
+        afterRemoval();
     }
 
     private void removeFile(Stream stream, StreamFile file) {
@@ -348,9 +393,9 @@ public final class StreamLifecycle {
     /**
      * The catalogue gets the freed space before appends take it, or the next removal could fail.
      */
-    private void afterRemoval(Set<Stream> streams) {
+    private void afterRemoval() {
         engine.catalog().replenish();
-        engine.dirty().forgetRemoved(streams);
+        engine.compactCatalogIfDue();
         engine.cleaner().soon();
     }
 

@@ -154,7 +154,7 @@ public final class FileFactory {
     private StreamFile openDirect(Path path, int seq, DiskFile made, DirectFiles.Slot slot)
             throws IOException {
         DiskFile file = disk.openDirect(path).orElse(made);
-        var handle = new FileHandle(disk, path, null, openFiles);
+        FileHandle handle = handleOf(path);
         var bytes = new DirectFileIo(disk, handle, file, slot, ioOf(handle, fileBytes));
         if (file != made) {
             try {
@@ -167,12 +167,19 @@ public final class FileFactory {
         return new StreamFile(path, seq, fileBytes, fileBytes, bytes);
     }
 
+    FileHandle handleOf(Path path) {
+        return new FileHandle(disk, path, null, openFiles);
+    }
+
     private FileIo ioOf(FileHandle handle, int sizeBytes) {
+        UnbufferedFileIo file = unbufferedIoOf(handle);
+        return backend == Backend.FILE_CHANNEL ? file : tails.over(handle, file, sizeBytes);
+    }
+
+    UnbufferedFileIo unbufferedIoOf(FileHandle handle) {
         return switch (backend) {
-            case AUTO, MAPPED ->
-                    tails.over(handle, new FallbackFileIo(disk, handle, mappingLimit), sizeBytes);
-            case FILE_CHANNEL -> new ChannelFileIo(handle);
-            case IO_URING -> tails.over(handle, new ChannelFileIo(handle), sizeBytes);
+            case AUTO, MAPPED -> new FallbackFileIo(disk, handle, mappingLimit);
+            case FILE_CHANNEL, IO_URING -> new ChannelFileIo(handle);
         };
     }
 

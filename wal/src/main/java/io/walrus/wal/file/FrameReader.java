@@ -65,7 +65,7 @@ public final class FrameReader {
     private byte @Nullable [] large;
 
     public FrameReader(StreamFile file) throws IOException {
-        this(file, file.bytes().window(file::usedBytes), true);
+        this(file, new ReloadingView(file), true);
     }
 
     /** Reads through the given view, verifies every frame, and leaves no index behind. */

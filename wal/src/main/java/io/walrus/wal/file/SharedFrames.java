@@ -267,6 +267,7 @@ public final class SharedFrames implements FileIo {
     public synchronized void close() {
         isClosed = true;
         dropRows(rows);
+        trim(0);
         files.closed(this);
     }
 
@@ -304,7 +305,11 @@ public final class SharedFrames implements FileIo {
     public void release() {}
 
     @Override
-    public void trim(int usedBytes) {}
+    public synchronized void trim(int usedBytes) {
+        if (rows * COLUMNS < table.length) {
+            replaceTable(Arrays.copyOf(table, rows * COLUMNS));
+        }
+    }
 
     /** Loads one frame at a time. */
     public final class View extends FileView {

@@ -1,6 +1,7 @@
 package io.walrus.wal.file;
 
 import io.walrus.wal.format.FileHeader;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * One file of a stream and its state. Changed by the stream's writer under the stream's lock;
  * readers use the volatile fields.
  */
-public final class StreamFile {
+public final class StreamFile implements Closeable {
 
     /**
      * What a file system keeps as one piece of its cache came with one write: the bigger, the
@@ -36,10 +37,17 @@ public final class StreamFile {
     private static final AtomicIntegerFieldUpdater<StreamFile> USED_BYTES =
             AtomicIntegerFieldUpdater.newUpdater(StreamFile.class, "usedBytes");
 
-    private final Path path;
+    /** Null once it can be derived from {@link #sealedIn} and the header. */
+    private volatile @Nullable Path path;
+
+    private volatile @Nullable SealedFiles sealedIn;
+    private boolean isClosed;
     private final int seq;
     private final int sizeBytes;
-    private final FileIo bytes;
+
+    /** Replaced only in a sealed file, under the monitor. */
+    private volatile FileIo bytes;
+
     private volatile @Nullable SparseIndex index;
     private volatile FileHeader header;
     private volatile int usedBytes;
@@ -47,7 +55,7 @@ public final class StreamFile {
     private volatile int durableBytes;
     private volatile boolean dirty;
 
-    private volatile Verified lastVerified = new Verified(-1, 0);
+    private volatile @Nullable Verified lastVerified;
 
     /** Shared by readers without a lock: any frame that one of them has put here is valid. */
     private FrameStart lastRead;
@@ -293,6 +301,7 @@ public final class StreamFile {
                 header != null
                         && durableBytes == usedBytes
                         && markedBytes != usedBytes
+                        && !isSealed()
                         && !isShared();
         if (marks) {
             markedBytes = usedBytes;
@@ -315,8 +324,60 @@ public final class StreamFile {
         heldBytes = 0;
     }
 
+    /** Makes the file read-only. Its frames must be durable in it, and no sync may run. */
+    public void seal(SealedFiles files) {
+        if (bytes instanceof SharedFrames frames) {
+            frames.trim(usedBytes);
+        } else if (header != null) {
+            sealedIn = files;
+            path = null;
+            dirty = false;
+        }
+    }
+
+    /** Whether the file will never be written or synced again. */
+    public boolean isSealed() {
+        return sealedIn != null;
+    }
+
+    /** Like {@link #bytes}, for a reader. */
+    FileIo load() {
+        SealedFiles files = sealedIn;
+        if (files == null) {
+            FileIo current = bytes;
+            return isSealed() ? load() : current;
+        }
+        FileIo loaded;
+        synchronized (this) {
+            if (bytes == files.unloaded && !isClosed) {
+                bytes = files.open(path());
+            }
+            loaded = bytes;
+        }
+        files.used(this);
+        return loaded;
+    }
+
+    synchronized void unload(FileIo placeholder) throws IOException {
+        if (isSealed()) {
+            FileIo loaded = bytes;
+            bytes = placeholder;
+            index = null;
+            lastRead = null;
+            lastVerified = null;
+            loaded.close();
+        }
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        isClosed = true;
+        bytes.close();
+    }
+
     public Path path() {
-        return path;
+        Path known = path;
+        return known != null ? known : sealedIn.pathOf(header);
     }
 
     public int seq() {
@@ -356,7 +417,9 @@ public final class StreamFile {
     /** Whether the batch at that position was the last one verified, less than a second ago. */
     boolean wasJustVerified(int position) {
         Verified last = lastVerified;
-        return last.position() == position && System.nanoTime() - last.nanos() < 1_000_000_000L;
+        return last != null
+                && last.position() == position
+                && System.nanoTime() - last.nanos() < 1_000_000_000L;
     }
 
     void verified(int position) {

@@ -7,6 +7,7 @@ import io.walrus.wal.catalog.CursorStore;
 import io.walrus.wal.catalog.StreamRecord;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.FileFactory;
+import io.walrus.wal.file.SealedFiles;
 import io.walrus.wal.file.SharedFiles;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.LogLayout;
@@ -109,7 +110,10 @@ public final class LogRecovery {
 
     /** Recovers the shared logs, and puts the topics of the catalogue into a map by name. */
     public void recoverStreams(
-            StreamContext services, SharedLogs sharedLogs, Map<String, Stream> streams)
+            StreamContext services,
+            SharedLogs sharedLogs,
+            SealedFiles sealed,
+            Map<String, Stream> streams)
             throws IOException {
         recoverSharedLogs(sharedLogs.context().files());
         for (SharedRecovery.Log log : shared.logs()) {
@@ -119,8 +123,12 @@ public final class LogRecovery {
         }
         for (StreamRecord record : catalog.streams().values()) {
             if (!LogLayout.isSharedLog(record.name())) {
-                streams.put(
-                        record.name(), stream(services, record, recover(record, services.files())));
+                Stream stream = stream(services, record, recover(record, services.files()));
+                streams.put(record.name(), stream);
+                if (record.sealed()) {
+                    stream.chain().seal(sealed);
+                    stream.unload(sealed);
+                }
             }
         }
         removeOrphans(services.streamsDir());
@@ -136,9 +144,7 @@ public final class LogRecovery {
                 record.sealed(),
                 found.stopped());
         stream.chain().found(found.chain(), found.highestSeq());
-        if (stream.isSealRecorded()) {
-            stream.chain().dropIndexes();
-        }
+
         return stream;
     }
 

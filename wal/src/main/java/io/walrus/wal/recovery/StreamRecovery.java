@@ -396,7 +396,9 @@ final class StreamRecovery {
      * which no reader may meet in a mapping.
      */
     private void leaveOutUnused(RecoveredFile found) throws IOException {
-        if (found.header() != null && found.header().fileBytes() == found.bytes()) {
+        if (found.header() != null
+                && found.header().fileBytes() == found.bytes()
+                && found.mark().bytes() < found.bytes()) {
             try (DiskFile file = disk.openReadOnly(found.path())) {
                 var scan = new FrameScan(ChannelFileIo.wideWindow(file), found);
                 scan.run();

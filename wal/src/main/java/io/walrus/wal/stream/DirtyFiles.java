@@ -11,6 +11,7 @@ public final class DirtyFiles {
 
     private final Queue<Dirty> queue = new ConcurrentLinkedQueue<>();
     private final FileHandleCache openFiles;
+    private int changesUntilPurge;
 
     /**
      * @param openFiles is notified when a file needs a sync
@@ -19,7 +20,12 @@ public final class DirtyFiles {
         this.openFiles = openFiles;
     }
 
-    public record Dirty(Stream stream, StreamFile file) {}
+    public record Dirty(Stream stream, StreamFile file) {
+        /** Files are sealed and removed only while no sync runs. */
+        public boolean needsSync() {
+            return !file.isSealed() && !stream.isRemoved() && stream.chain().holds(file);
+        }
+    }
 
     /** Called under the stream's lock, after the bytes are in place. */
     public void written(Stream stream, StreamFile file) {
@@ -39,13 +45,17 @@ public final class DirtyFiles {
         queue.add(file);
     }
 
-    /** Drops the removed files of some streams, since a log may never sync. No sync may run. */
-    public void forgetRemoved(Set<Stream> streams) {
-        queue.removeIf(
-                one ->
-                        streams.contains(one.stream())
-                                && (one.stream().isRemoved()
-                                        || !one.stream().chain().holds(one.file())));
+    /**
+     * Reports that streams were sealed, truncated or deleted. A log may never sync, so their files
+     * are dropped here, but only often enough that the cost per change is constant. No sync may
+     * run.
+     */
+    public void purgeAfter(int changes) {
+        changesUntilPurge -= changes;
+        if (changesUntilPurge <= 0) {
+            queue.removeIf(one -> !one.needsSync());
+            changesUntilPurge = queue.size() / 8;
+        }
     }
 
     /** Drops the files of streams that the caller is about to sync. No other sync may run. */

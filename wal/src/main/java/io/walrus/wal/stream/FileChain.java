@@ -5,6 +5,7 @@ import io.walrus.wal.WalException;
 import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.FileFactory;
+import io.walrus.wal.file.SealedFiles;
 import io.walrus.wal.file.SharedFrames;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FileHeader;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -381,21 +383,23 @@ public final class FileChain {
         return Arrays.copyOf(now, count);
     }
 
-    /** The stream is sealed: releases preallocated space, and the indexes. */
+    /** The stream is sealed: releases preallocated space. */
     public void finish() throws IOException {
-        dropIndexes();
         discardAhead();
         StreamFile last = last();
         if (last != null) {
             last.stopFillingAhead();
             last.bytes().releaseBuffer();
             last.bytes().trim(last.usedBytes());
+            last.mark();
         }
     }
 
-    /** Call it only for a sealed stream. */
-    public void dropIndexes() {
-        Arrays.stream(files).forEach(file -> file.index(null));
+    /** Makes the files read-only, unless a full disk keeps frames in a buffer. No sync may run. */
+    public void seal(SealedFiles sealed) {
+        if (Arrays.stream(files).noneMatch(file -> file.bytes().hasBuffer())) {
+            Arrays.stream(files).forEach(file -> file.seal(sealed));
+        }
     }
 
     /** Deletes the directory of a stream that the catalogue does not have. */
@@ -438,6 +442,6 @@ public final class FileChain {
 
     /** Closes all files, even if one fails. */
     public void close() throws IOException {
-        Closeables.all(Arrays.stream(files).map(StreamFile::bytes).toList());
+        Closeables.all(List.of(files));
     }
 }

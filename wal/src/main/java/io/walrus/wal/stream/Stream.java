@@ -5,6 +5,7 @@ import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.file.FileIo;
 import io.walrus.wal.file.FileVerifier;
+import io.walrus.wal.file.SealedFiles;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.JournalRecord;
@@ -12,6 +13,7 @@ import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.DiskErrors;
 import io.walrus.wal.health.LogHealth;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -560,7 +562,7 @@ public final class Stream implements FileIo.Ends {
     public void closeDropped(StreamFile file) throws IOException {
         lock.lock();
         try {
-            Closeables.all(List.of(file.bytes()::close, chain::discardAheadIfEmpty));
+            Closeables.all(List.<Closeable>of(file, chain::discardAheadIfEmpty));
         } finally {
             lock.unlock();
         }
@@ -574,6 +576,16 @@ public final class Stream implements FileIo.Ends {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Frees what only the writer of a sealed stream needed. */
+    public void unload(SealedFiles sealedFiles) {
+        locked(
+                () -> {
+                    viewed = null;
+                    view = null;
+                    List.of(chain.files()).forEach(sealedFiles::unload);
+                });
     }
 
     /** Refuses further appends; returns the end offset, which may not be durable yet. */
