@@ -1,6 +1,7 @@
 package io.walrus.wal;
 
 import io.walrus.wal.disk.Disk;
+import io.walrus.wal.disk.Mappings;
 import io.walrus.wal.disk.RealDisk;
 import io.walrus.wal.engine.Cursor;
 import io.walrus.wal.engine.Engine;
@@ -87,6 +88,15 @@ public final class Wal implements Closeable {
      */
     public static Optional<String> obstacle(Backend backend) {
         return backend == Backend.IO_URING ? Uring.obstacle() : Optional.empty();
+    }
+
+    /**
+     * Returns the share of their budget of memory mappings that the logs of this process use. From
+     * 1 on, further files are read and written by system calls, which is slower.
+     */
+    public static double mappingsUsedRatio() {
+        Mappings all = new RealDisk().mappings();
+        return all.budget() == 0 ? 0 : (double) all.count() / all.budget();
     }
 
     static Wal open(WalOptions options, Disk disk) {

@@ -35,8 +35,8 @@ public final class WalException extends RuntimeException {
          */
         FULL(true, false),
         /**
-         * Too many asynchronous appends are in flight, or there is not enough heap for a large
-         * append. Nothing was written, and you can retry later.
+         * Too many asynchronous appends are in flight, there is not enough heap for a large append,
+         * or the process cannot open another file. Nothing was written, and you can retry later.
          */
         BUSY(true, false),
         /**

@@ -324,6 +324,14 @@ public record WalOptions(
     }
 
     /**
+     * Returns how many topic files may be open until the next sync, given a value of {@link
+     * #openFilesMax()}. Beyond that, appends wait for the sync.
+     */
+    public static long openFilesPeak(int openFilesMax) {
+        return (long) openFilesMax + Math.max(256, openFilesMax / 2);
+    }
+
+    /**
      * Returns a copy with the given maximum time that a thread spins while it waits for a sync, up
      * to 10 ms. Zero disables spinning.
      */

@@ -84,7 +84,7 @@ class SourceRulesTest {
                 .haveModifier(PUBLIC)
                 .should()
                 .haveNameMatching(
-                        ".*\\.(Closeables|Disk|DiskFile|FullDisk|MappedRegion|Mappings|RealDisk)")
+                        ".*\\.(Closeables|Disk|DiskFile|FullDisk|MappedRegion|Mappings|RealDisk|Shortage)")
                 .check(PRODUCTION);
     }
 

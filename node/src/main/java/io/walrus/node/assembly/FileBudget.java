@@ -12,9 +12,6 @@ record FileBudget(int logFiles, int connections) {
     /** For the JVM, the metadata, other nodes and the HTTP port. */
     private static final int OTHER_FILES = 256;
 
-    /** The log may exceed its limit by half, or by this much, until its next sync. */
-    private static final int LOG_EXCESS_MIN = 256;
-
     private static final int SHARE_MIN = 16;
 
     /** The budget of this process, given the option {@code connectionsMax}. */
@@ -26,9 +23,11 @@ record FileBudget(int logFiles, int connections) {
     static FileBudget of(long limit, int connectionsMax) {
         long spare = limit - OTHER_FILES;
         long left = spare - connectionsMax;
-        long wanted = Math.max(spare / 8, Math.min(left / 3 * 2, left - LOG_EXCESS_MIN));
-        int log = (int) Math.max(SHARE_MIN, Math.min(WalOptions.OPEN_FILES_MAX_DEFAULT, wanted));
-        long sockets = Math.max(SHARE_MIN, spare - log - Math.max(LOG_EXCESS_MIN, log / 2));
+        int log = WalOptions.OPEN_FILES_MAX_DEFAULT;
+        while (log > Math.max(SHARE_MIN, spare / 8) && WalOptions.openFilesPeak(log) > left) {
+            log--;
+        }
+        long sockets = Math.max(SHARE_MIN, spare - WalOptions.openFilesPeak(log));
         return new FileBudget(log, (int) Math.min(connectionsMax, sockets));
     }
 }

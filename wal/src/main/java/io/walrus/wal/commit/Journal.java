@@ -106,7 +106,7 @@ public final class Journal {
         var header = new JournalHeader(++lastSequence, salts.getAsInt());
         deleteTemporary();
         Path temporary = dir.resolve(TEMPORARY);
-        DiskFile file = disk.create(temporary);
+        DiskFile file = disk.awaitingFiles(() -> disk.create(temporary));
         try {
             fillGradually(file, sizeBytes);
             file.write(0, header.copy());

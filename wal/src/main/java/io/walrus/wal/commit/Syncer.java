@@ -325,7 +325,7 @@ public final class Syncer {
         StreamFile file = next.file();
         file.durableUpTo(written.bytes());
         file.syncedUpTo(written.bytes());
-        if (file != next.stream().chain().last() && file.mark()) {
+        if (file != next.stream().chain().last() && disk.awaitingFiles(file::mark)) {
             // The next sync covers the mark: until then its file has to stay open.
             next.stream().locked(() -> dirty.written(next.stream(), file));
         }

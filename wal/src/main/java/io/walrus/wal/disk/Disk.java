@@ -100,6 +100,19 @@ public interface Disk extends Closeable {
         return ProcessMappings.ALL;
     }
 
+    /** Work that opens files, and can be repeated if it has failed to. */
+    interface Opening<T> {
+        T run() throws IOException;
+    }
+
+    /**
+     * Runs work whose failure would stop the log. The disk of an open log repeats it until a {@link
+     * Shortage} of files has ended.
+     */
+    default <T> T awaitingFiles(Opening<T> work) throws IOException {
+        return work.run();
+    }
+
     /** Lets go of what all files share. They are closed before. */
     @Override
     default void close() {}

@@ -60,7 +60,17 @@ public interface DiskFile extends Closeable {
 
     /** The same for a range that was written without a mapping. */
     default void force(int from, int to) throws IOException {
-        try (MappedRegion region = map(to)) {
+        MappedRegion region;
+        try {
+            region = map(to);
+        } catch (IOException refused) {
+            if (!Shortage.ofEither(refused)) {
+                throw refused;
+            }
+            force();
+            return;
+        }
+        try (region) {
             force(region, from, to);
         }
     }

@@ -29,4 +29,9 @@ public interface Mappings {
      * they are.
      */
     int max();
+
+    /** Returns how many mappings the logs may have. The rest is left to the JVM. */
+    default int budget() {
+        return max() / 4 * 3;
+    }
 }

@@ -1,5 +1,6 @@
 package io.walrus.wal.engine;
 
+import io.walrus.wal.WalException;
 import io.walrus.wal.health.DiskErrors;
 import io.walrus.wal.thread.EnginePool;
 import java.io.IOException;
@@ -45,10 +46,21 @@ public final class DiskProbe {
                     engine.flusher().call(() -> {});
                     // The last free space is left to those who need it.
                     if (bytes > 0 && bytes <= freeBytes() / 2) {
-                        engine.reserve().tryToGrow(bytes);
+                        write(bytes);
                     }
                 });
         return freeBytes();
+    }
+
+    private void write(long bytes) {
+        try {
+            engine.reserve().tryToGrow(bytes);
+        } catch (WalException refused) {
+            // Running out of files says nothing about the disk.
+            if (refused.kind() != WalException.Kind.BUSY) {
+                throw refused;
+            }
+        }
     }
 
     private long freeBytes() {

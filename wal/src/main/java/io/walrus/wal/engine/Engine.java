@@ -21,6 +21,7 @@ import io.walrus.wal.file.DirectFiles;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.file.ReservedSpace;
+import io.walrus.wal.file.RetryingDisk;
 import io.walrus.wal.file.SealedFiles;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.file.TailFiles;
@@ -74,7 +75,7 @@ public final class Engine {
     private static final int SHARED_BUFFERS_MAX = 96;
 
     private final WalOptions options;
-    private final Disk disk;
+    private final RetryingDisk disk;
     private final Closeable lock;
     private final Batches batches;
     private final Catalog catalog;
@@ -109,7 +110,7 @@ public final class Engine {
 
     private Engine(
             WalOptions options,
-            Disk disk,
+            RetryingDisk disk,
             EngineRuntime runtime,
             Closeable lock,
             Catalog catalog,
@@ -130,7 +131,7 @@ public final class Engine {
                         cause -> FailureMark.leave(disk, options.directory(), cause));
         var inFlight = new InFlightLimit(options.inFlightMax(), options.inFlightBytesMax());
         this.completer = new FutureCompleter(health, inFlight, runtime);
-        var openFiles = new FileHandleCache(options.openFilesMax(), options.observer());
+        FileHandleCache openFiles = disk.handles();
         this.dirty = new DirtyFiles(openFiles);
         var records = new CatalogAndCursors(this);
         this.syncer = new Syncer(disk, dirty, options.observer(), records, openFiles, runtime);
@@ -201,7 +202,10 @@ public final class Engine {
     }
 
     /** Opens the log, or creates a new one. */
-    public static Engine open(WalOptions options, Disk disk, EngineRuntime runtime) {
+    public static Engine open(WalOptions options, Disk system, EngineRuntime runtime) {
+        var disk =
+                new RetryingDisk(
+                        system, new FileHandleCache(options.openFilesMax(), options.observer()));
         Closeable lock = DirectoryLock.take(disk, options);
         Catalog catalog = null;
         CursorStore cursors = null;
@@ -214,6 +218,7 @@ public final class Engine {
             engine.start();
             new RecoverySync(engine).run();
             engine.cleaner.start();
+            disk.waitIndefinitely(true);
             return engine;
         } catch (IOException | RuntimeException | Error failed) {
             if (!(failed instanceof WalException refused) || refused.mayRetry()) {
@@ -453,6 +458,7 @@ public final class Engine {
      * @throws WalException if that fails, or the log failed and no caller was told
      */
     public void close() {
+        disk.waitIndefinitely(false);
         inUse.writeLock().lock();
         try {
             health.close(options.directory());

@@ -148,7 +148,7 @@ public final class BufferedFileIo implements FileIo {
         if (source.holdsSpace()) {
             streamEnds.requireSpace();
         }
-        DiskFile to = handle.acquire();
+        DiskFile to = handle.await();
         try {
             write(current, isFull && source.holdsSpace(), to);
             source.requireIntact(current, isFull);

@@ -192,7 +192,7 @@ final class DirectFileIo implements FileIo {
     private void moveToSpare(int usedBytes) throws IOException {
         slot.hasSpare = false;
         file.close();
-        file = disk.open(slot.spare);
+        file = disk.awaitingFiles(() -> disk.open(slot.spare));
         write(0, usedBytes);
         file.force();
         disk.rename(slot.spare, path);

@@ -1,12 +1,15 @@
 package io.walrus.wal.file;
 
 import io.walrus.wal.disk.Disk;
+import io.walrus.wal.disk.MappedRegion;
+import io.walrus.wal.disk.Shortage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A file through a mapping if the {@link MappingLimit} allows one, and else through its channel.
- * The choice is made at the first read and at the first write, and holds until {@link #release}.
+ * A file through a mapping if the {@link MappingLimit} and the system allow one, and else through
+ * its channel. The choice is made at the first read and at the first write, and holds until {@link
+ * #release}.
  */
 final class FallbackFileIo implements UnbufferedFileIo {
 
@@ -28,22 +31,35 @@ final class FallbackFileIo implements UnbufferedFileIo {
         this.channel = new ChannelFileIo(handle);
     }
 
-    private UnbufferedFileIo choose() {
-        return limit.allowsAnother() ? mapped : channel;
+    private UnbufferedFileIo choose(Disk.Opening<MappedRegion> mapping) throws IOException {
+        if (!limit.allowsAnother()) {
+            return channel;
+        }
+        try {
+            mapping.run();
+            return mapped;
+        } catch (IOException refused) {
+            if (Shortage.ofMappings(refused)) {
+                limit.refused();
+            } else if (!Shortage.ofFiles(refused)) {
+                throw refused;
+            }
+            return channel;
+        }
     }
 
-    private UnbufferedFileIo reader() {
+    private UnbufferedFileIo reader() throws IOException {
         UnbufferedFileIo chosen = reader;
         if (chosen == null) {
-            chosen = choose();
+            chosen = choose(mapped::mapForReading);
             reader = chosen;
         }
         return chosen;
     }
 
-    private UnbufferedFileIo writer() {
+    private UnbufferedFileIo writer() throws IOException {
         if (writer == null) {
-            writer = choose();
+            writer = choose(mapped::mapForWriting);
             reader = writer;
         }
         return writer;
@@ -61,7 +77,8 @@ final class FallbackFileIo implements UnbufferedFileIo {
 
     @Override
     public int index(int position) {
-        return writer().index(position);
+        UnbufferedFileIo chosen = writer;
+        return chosen == null ? position : chosen.index(position);
     }
 
     @Override

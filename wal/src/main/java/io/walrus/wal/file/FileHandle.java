@@ -6,6 +6,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The handle of one stream file: opened at the first use, and closed when too many files are open.
@@ -20,6 +21,13 @@ public final class FileHandle implements Closeable {
     private DiskFile file;
     private int takers;
     private boolean closed;
+
+    /**
+     * Why {@link #syncAndClose} failed. The system reports that only once, so every later sync
+     * fails too.
+     */
+    private @Nullable Throwable failure;
+
     private volatile boolean used;
     private volatile boolean needsSync;
     private volatile boolean isMapped;
@@ -65,13 +73,18 @@ public final class FileHandle implements Closeable {
         return taken;
     }
 
+    /** Like {@link #acquire}, for work that cannot be refused. */
+    DiskFile await() throws IOException {
+        return disk.awaitingFiles(this::acquire);
+    }
+
     NoSuchFileException gone() {
         return new NoSuchFileException(path.toString(), null, "the file was closed or deleted");
     }
 
     /** Truncates the file; fails with NoSuchFileException if it is closed meanwhile. */
     void truncate(long sizeBytes) throws IOException {
-        DiskFile cut = acquire();
+        DiskFile cut = await();
         try {
             cut.truncate(sizeBytes);
         } catch (IOException failed) {
@@ -142,6 +155,7 @@ public final class FileHandle implements Closeable {
             if (closed) {
                 return;
             }
+            requireNoFailure();
             forcing = file;
             takers++;
             needsSync = false;
@@ -166,6 +180,7 @@ public final class FileHandle implements Closeable {
     DiskFile.Forcing startForce(int usedBytes) throws IOException {
         DiskFile forcing;
         synchronized (this) {
+            requireNoFailure();
             forcing = file;
             if (forcing != null) {
                 takers++;
@@ -207,7 +222,7 @@ public final class FileHandle implements Closeable {
 
     /** Not kept open for this: there may be thousands of idle files. */
     private void forceOnce(Forcing how) throws IOException {
-        try (DiskFile once = disk.open(path)) {
+        try (DiskFile once = disk.awaitingFiles(() -> disk.open(path))) {
             how.force(once);
         }
     }
@@ -226,6 +241,28 @@ public final class FileHandle implements Closeable {
         }
         closeFile();
         return true;
+    }
+
+    /**
+     * Frees the descriptor before the regular sync, unless it is in use; returns whether it is
+     * closed.
+     */
+    synchronized boolean syncAndClose() {
+        if (file != null && takers == 0) {
+            try (DiskFile closing = file) {
+                file = null;
+                closing.force();
+            } catch (IOException | RuntimeException | Error failed) {
+                failure = failed;
+            }
+        }
+        return file == null;
+    }
+
+    private void requireNoFailure() throws IOException {
+        if (failure != null) {
+            throw new IOException("an earlier sync failed: " + path, failure);
+        }
     }
 
     synchronized boolean isClosed() {

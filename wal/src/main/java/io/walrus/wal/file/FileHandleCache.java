@@ -1,6 +1,7 @@
 package io.walrus.wal.file;
 
 import io.walrus.wal.WalObserver;
+import io.walrus.wal.WalOptions;
 import java.io.IOException;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -17,9 +18,6 @@ public final class FileHandleCache {
 
     /** Files that one opening checks at most, to bound the time of an append. */
     private static final int LOOKS_MAX = 32;
-
-    /** Appends do not wait for so few files above a small limit. */
-    private static final int EXCESS_MIN = 256;
 
     private final int max;
 
@@ -63,7 +61,7 @@ public final class FileHandleCache {
 
     /** Whether files are opened so much faster than they are synced that appends must wait. */
     public boolean isOverrun() {
-        return count.get() - max > Math.max(EXCESS_MIN, max / 2);
+        return count.get() > WalOptions.openFilesPeak(max);
     }
 
     /** Everything written before is synced; a first pass clears the files' marks of recent use. */
@@ -77,18 +75,46 @@ public final class FileHandleCache {
         closeIdle(count.get(), 0);
     }
 
-    private void closeIdle(int looks, int keptMin) {
+    /**
+     * The process has no descriptor left. Returns whether any file was closed, and otherwise
+     * requests a sync that makes some idle.
+     */
+    boolean closeAllIdle() {
+        boolean hasClosed = closeIdle(2 * count.get(), 0);
+        if (!hasClosed && count.get() > 0 && syncAsked.compareAndSet(false, true)) {
+            sync.run();
+        }
+        return hasClosed;
+    }
+
+    /** For a sync that needs a descriptor, while the files that wait for it hold all of them. */
+    boolean syncAndCloseOne() {
+        FileHandle oldest = open.poll();
+        if (oldest == null) {
+            return false;
+        }
+        return requeueUnless(oldest.syncAndClose(), oldest);
+    }
+
+    private boolean closeIdle(int looks, int keptMin) {
+        boolean hasClosed = false;
         for (int look = 0; look < looks && count.get() > keptMin; look++) {
             FileHandle oldest = open.poll();
             if (oldest == null) {
-                return;
+                break;
             }
-            if (isClosed(oldest)) {
-                count.decrementAndGet();
-            } else {
-                open.add(oldest);
-            }
+            hasClosed |= requeueUnless(isClosed(oldest), oldest);
         }
+        return hasClosed;
+    }
+
+    private boolean requeueUnless(boolean isClosed, FileHandle handle) {
+        if (isClosed) {
+            count.decrementAndGet();
+        } else {
+            open.add(handle);
+        }
+        return isClosed;
     }
 
     /** A failed close of a synced file does not affect the log. */

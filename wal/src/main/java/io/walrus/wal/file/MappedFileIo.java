@@ -39,7 +39,7 @@ public final class MappedFileIo implements UnbufferedFileIo {
         return (mapped == null ? mapForWriting() : mapped).bytes();
     }
 
-    private MappedRegion mapForWriting() throws IOException {
+    MappedRegion mapForWriting() throws IOException {
         DiskFile file = handle.acquire();
         try {
             synchronized (this) {
@@ -101,7 +101,7 @@ public final class MappedFileIo implements UnbufferedFileIo {
         }
     }
 
-    private synchronized MappedRegion mapForReading() throws IOException {
+    synchronized MappedRegion mapForReading() throws IOException {
         requireOpen();
         if (readable == null) {
             try (DiskFile reading = disk.openReadOnly(handle.path())) {

@@ -11,7 +11,13 @@ public final class MappingLimit {
     /** Unmapping syncs the whole log, so this part of the limit is requested between two runs. */
     private static final int PART_BETWEEN_RUNS = 8;
 
+    /**
+     * The JDK collects garbage and sleeps before it reports a failed mapping, so retries are rare.
+     */
+    private static final int REQUESTS_AFTER_REFUSAL = 1_024;
+
     private final Mappings mappings;
+    private int requestsToDeny;
 
     private Runnable unmapSoon = () -> {};
     private int requestsUntilRun;
@@ -34,6 +40,10 @@ public final class MappingLimit {
         if (mappings.max() == 0) {
             return false;
         }
+        if (requestsToDeny > 0) {
+            requestsToDeny--;
+            return false;
+        }
         int count = mappings.count();
         if (requestsUntilRun > 0) {
             requestsUntilRun--;
@@ -41,7 +51,16 @@ public final class MappingLimit {
             isRunning = true;
             unmapSoon.run();
         }
-        return count < mappings.max() / 4 * 3;
+        return count < mappings.budget();
+    }
+
+    /** The system has refused a mapping, so something else has used them up. */
+    synchronized void refused() {
+        requestsToDeny = REQUESTS_AFTER_REFUSAL;
+        if (!isRunning) {
+            isRunning = true;
+            unmapSoon.run();
+        }
     }
 
     /** Reports that the idle files have been unmapped. */

@@ -304,9 +304,10 @@ public final class StreamFile implements Closeable {
                         && !isSealed()
                         && !isShared();
         if (marks) {
-            markedBytes = usedBytes;
+
             int entries = (int) (endOffset - header.firstOffset());
             ByteBuffer to = bytes.reserve(FileHeader.MARK_AT, FileHeader.MARK_BYTES);
+            markedBytes = usedBytes;
             new FileHeader.Mark(durableBytes, entries).write(to, bytes.index(FileHeader.MARK_AT));
             bytes.commit(FileHeader.MARK_AT, FileHeader.MARK_BYTES);
         }

@@ -71,7 +71,7 @@ final class TailFile {
     }
 
     void force(Disk disk) throws IOException {
-        try (DiskFile file = disk.open(path)) {
+        try (DiskFile file = disk.awaitingFiles(() -> disk.open(path))) {
             file.force(region, 0, bytes.capacity());
         }
     }

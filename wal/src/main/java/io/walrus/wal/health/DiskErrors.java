@@ -3,6 +3,7 @@ package io.walrus.wal.health;
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.disk.FullDisk;
+import io.walrus.wal.disk.Shortage;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -12,7 +13,7 @@ public final class DiskErrors {
     private DiskErrors() {}
 
     /**
-     * FULL if the disk has no space, IO otherwise.
+     * FULL if the disk has no space, BUSY for a {@link Shortage}, IO otherwise.
      *
      * @param doing what was tried, such as "grow the catalogue"
      */
@@ -23,6 +24,14 @@ public final class DiskErrors {
                     ("no space left to %s at %s. Free some disk space and "
                                     + "retry; the log recovers automatically")
                             .formatted(doing, file),
+                    refused);
+        }
+        if (Shortage.ofEither(refused)) {
+            return new WalException(
+                    Kind.BUSY,
+                    ("could not %s at %s: %s. Retry later, or raise "
+                                    + "'ulimit -n' or vm.max_map_count")
+                            .formatted(doing, file, refused.getMessage()),
                     refused);
         }
         return new WalException(

@@ -391,7 +391,7 @@ public final class FileChain {
             last.stopFillingAhead();
             last.bytes().releaseBuffer();
             last.bytes().trim(last.usedBytes());
-            last.mark();
+            engine.disk().awaitingFiles(last::mark);
         }
     }
 
@@ -405,7 +405,7 @@ public final class FileChain {
     /** Deletes the directory of a stream that the catalogue does not have. */
     public static void removeDirectory(Disk disk, Path dir) throws IOException {
         if (disk.exists(dir)) {
-            for (String name : disk.list(dir)) {
+            for (String name : disk.awaitingFiles(() -> disk.list(dir))) {
                 disk.delete(dir.resolve(name));
             }
             disk.delete(dir);
@@ -434,7 +434,7 @@ public final class FileChain {
      */
     public void markDurable() throws IOException {
         for (StreamFile file : files) {
-            file.mark();
+            engine.disk().awaitingFiles(file::mark);
             // The mark needs no sync, and there may be more files than handles.
             file.release();
         }

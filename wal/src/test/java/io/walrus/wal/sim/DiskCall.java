@@ -1,5 +1,8 @@
 package io.walrus.wal.sim;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+
 /** What may be asked of a disk, and so what may fail. */
 public enum DiskCall {
     MAKE_DIRECTORY,
@@ -22,6 +25,13 @@ public enum DiskCall {
     boolean readsOnly() {
         return switch (this) {
             case LIST, OPEN, READ, SIZE -> true;
+            default -> false;
+        };
+    }
+
+    boolean opensFile() {
+        return switch (this) {
+            case LIST, CREATE, OPEN, SYNC_DIRECTORY, MAP -> true;
             default -> false;
         };
     }

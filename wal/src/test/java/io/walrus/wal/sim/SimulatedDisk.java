@@ -58,6 +58,9 @@ public final class SimulatedDisk implements Disk {
     private boolean sectorsTear = true;
     private boolean forcesTogether;
     private int openFilesPeak;
+    private int openFilesMax = Integer.MAX_VALUE;
+    private long openingsUntilShortage;
+    private int refusalsLeft;
     private Names atPowerCut;
     private BiConsumer<DiskCall, Path> listener = (call, path) -> {};
 
@@ -102,6 +105,21 @@ public final class SimulatedDisk implements Disk {
     /** Every such call fails until {@link #heal()}. */
     public synchronized void failAlways(DiskCall call, Predicate<Path> where) {
         faults.add(new Fault(call, where, 0, Integer.MAX_VALUE, "Input/output error"));
+    }
+
+    /** After {@code skip} calls that need a descriptor or a mapping, the next ones find none. */
+    public synchronized void runShort(int skip, int times) {
+        openingsUntilShortage = skip;
+        refusalsLeft = times;
+    }
+
+    public synchronized boolean hasRunShort() {
+        return openingsUntilShortage < 0;
+    }
+
+    /** Like {@code ulimit -n}. */
+    public synchronized void limitOpenFiles(int max) {
+        openFilesMax = max;
     }
 
     /** Removes pending faults; space and writability are restored. */
@@ -572,7 +590,23 @@ public final class SimulatedDisk implements Disk {
         if (readOnly && !call.readsOnly() && call != DiskCall.FORCE) {
             throw readOnly(path);
         }
+        if (call.opensFile()) {
+            requireDescriptor(call, path);
+        }
         strike(call, path);
+    }
+
+    private void requireDescriptor(DiskCall call, Path path) throws IOException {
+        boolean isShort = refusalsLeft > 0 && --openingsUntilShortage < 0;
+        if (isShort) {
+            refusalsLeft--;
+        }
+        if (isShort && call == DiskCall.MAP) {
+            throw new IOException("Map failed", new OutOfMemoryError("Map failed"));
+        }
+        if (isShort || openPaths.size() >= openFilesMax) {
+            throw new IOException(path + ": Too many open files");
+        }
     }
 
     private void strike(DiskCall call, Path path) throws IOException {
