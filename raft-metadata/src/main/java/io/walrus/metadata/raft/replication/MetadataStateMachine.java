@@ -15,7 +15,7 @@ import io.walrus.metadata.Proposal;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.raft.storage.FileLogStorage;
-import io.walrus.metadata.raft.storage.FullDisk;
+import io.walrus.metadata.raft.storage.Shortage;
 import io.walrus.metadata.raft.storage.StateFile;
 import io.walrus.metadata.raft.transport.CommitNotices;
 import java.io.IOException;
@@ -186,14 +186,14 @@ public final class MetadataStateMachine extends StateMachineAdapter {
                 });
     }
 
-    /** The library stops at EIO; a full disk is told to whoever asked, and tried again later. */
+    /** The library stops at EIO; a shortage is reported to the caller, and tried again later. */
     private static Status failedSnapshot(Exception e) {
-        boolean isFull = e instanceof IOException refused && FullDisk.isToldBy(refused);
-        if (!isFull) {
+        boolean isShort = e instanceof IOException refused && Shortage.caused(refused);
+        if (!isShort) {
             LOG.log(System.Logger.Level.ERROR, "saving a snapshot failed", e);
         }
         return new Status(
-                isFull ? RaftError.EAGAIN : RaftError.EIO, "saving a snapshot failed: " + e);
+                isShort ? RaftError.EAGAIN : RaftError.EIO, "saving a snapshot failed: " + e);
     }
 
     @Override

@@ -26,14 +26,11 @@ import java.util.stream.Stream;
  *
  * <p>Thread-safe: one lock guards the index and the files; the library writes from one thread and
  * reads from several. Blocking. A failed write or force is final: nothing is accepted after it,
- * until the storage is opened again. A full disk is none: a write waits until there is room, with
- * nothing of it written and the lock given back meanwhile.
+ * until the storage is opened again. A {@link Shortage} is not a failure: a write waits until there
+ * is room, with nothing of it written and the lock given back meanwhile.
  */
 public final class FileLogStorage implements LogStorage {
     private static final System.Logger LOG = System.getLogger(FileLogStorage.class.getName());
-
-    /** How long a write waits before it looks whether there is room on the disk again. */
-    private static final long ROOM_LOOK_MILLIS = 100;
 
     private final Path directory;
     private final long fileBytesMax;
@@ -48,6 +45,7 @@ public final class FileLogStorage implements LogStorage {
     private Throwable failure;
     private boolean hasGivenUp;
     private boolean isReadOnly;
+    private boolean wasDiskFull;
     private LogEntryCodecFactory codec;
 
     /** A write waits for room on the disk; readable without the lock. */
@@ -320,7 +318,7 @@ public final class FileLogStorage implements LogStorage {
                 tellRoom();
                 return true;
             } catch (IOException e) {
-                if (!FullDisk.isToldBy(e)) {
+                if (!Shortage.caused(e)) {
                     throw e;
                 }
                 if (hasGivenUp) {
@@ -336,7 +334,7 @@ public final class FileLogStorage implements LogStorage {
     /** Gives the lock back while it waits. */
     private void awaitRoom() throws IOException {
         try {
-            lock.wait(ROOM_LOOK_MILLIS);
+            lock.wait(Shortage.PAUSE_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while waiting for disk space", e);
@@ -346,10 +344,14 @@ public final class FileLogStorage implements LogStorage {
     private void tellFull(IOException full) {
         if (!waitsForRoom) {
             waitsForRoom = true;
+            wasDiskFull = FullDisk.isToldBy(full);
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "No space left for the Raft log in {0} ({1}). Free some disk "
-                            + "space, and this member will resume automatically",
+                    wasDiskFull
+                            ? "No space left for the Raft log in {0} ({1}). Free some disk "
+                                    + "space, and this member will resume automatically"
+                            : "Cannot open a file of the Raft log in {0} ({1}). "
+                                    + "This member will resume once other files are closed",
                     directory,
                     full.getMessage());
         }
@@ -360,7 +362,9 @@ public final class FileLogStorage implements LogStorage {
             waitsForRoom = false;
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "Disk space is available again in {0}, so this member has resumed",
+                    wasDiskFull
+                            ? "Disk space is available again in {0}, so this member has resumed"
+                            : "Files can be opened again in {0}, so this member has resumed",
                     directory);
         }
     }
@@ -382,10 +386,7 @@ public final class FileLogStorage implements LogStorage {
                 files.removeFirst().delete();
                 deleted = true;
             }
-            if (deleted) {
-                DurableFile.forceDirectory(directory);
-            }
-            return true;
+            return !deleted || whenThereIsRoom(() -> DurableFile.forceDirectory(directory));
         } catch (IOException e) {
             fail("delete old Raft log files", e);
             return false;

@@ -12,8 +12,7 @@ import io.walrus.metadata.raft.MetadataStartException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /**
  * The library's snapshots, on a disk that may be full. The library ends a member whose snapshot
@@ -29,7 +28,7 @@ public final class FileSnapshotStorage extends LocalSnapshotStorage {
     /** For a directory and for two small files, the second one beside the first. */
     private static final int RESERVE_BYTES = 64 << 10;
 
-    private static final long ROOM_LOOK_MILLIS = 100;
+    private static final int UNEXPLAINED_FAILURES_MAX = 3;
 
     private final Path snapshots;
     private final Path reserve;
@@ -87,7 +86,7 @@ public final class FileSnapshotStorage extends LocalSnapshotStorage {
     /** For a snapshot of this member's own state. */
     @Override
     public SnapshotWriter create() {
-        SnapshotWriter made = create(true);
+        SnapshotWriter made = awaitingFiles(() -> create(true));
         if (made == null) {
             return null;
         }
@@ -99,6 +98,29 @@ public final class FileSnapshotStorage extends LocalSnapshotStorage {
     public SnapshotWriter create(boolean fromEmpty) {
         SnapshotWriter made = super.create(fromEmpty);
         return made == null && giveReserve() ? super.create(fromEmpty) : made;
+    }
+
+    @Override
+    public SnapshotReader open() {
+        return getLastSnapshotIndex() == 0 ? super.open() : awaitingFiles(super::open);
+    }
+
+    /**
+     * The library returns null without the cause, and then stops the member. A shortage may end
+     * just before it is checked, so only repeated failures without one count.
+     */
+    private <T> T awaitingFiles(Supplier<T> opening) {
+        T opened = opening.get();
+        int unexplained = 0;
+        while (opened == null && !hasGivenUp && unexplained < UNEXPLAINED_FAILURES_MAX) {
+            unexplained++;
+            while (Shortage.isOutOfFiles() && !hasGivenUp) {
+                unexplained = 0;
+                Shortage.pause();
+            }
+            opened = opening.get();
+        }
+        return opened;
     }
 
     @Override
@@ -122,11 +144,11 @@ public final class FileSnapshotStorage extends LocalSnapshotStorage {
                 try {
                     return super.sync();
                 } catch (IOException e) {
-                    if (!FullDisk.isToldBy(e) || hasGivenUp) {
+                    if (!Shortage.caused(e) || hasGivenUp) {
                         throw e;
                     }
                     if (!giveReserve()) {
-                        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(ROOM_LOOK_MILLIS));
+                        Shortage.pause();
                     }
                 }
             }

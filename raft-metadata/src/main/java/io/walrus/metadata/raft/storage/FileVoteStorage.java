@@ -8,8 +8,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
@@ -24,7 +22,6 @@ public final class FileVoteStorage implements RaftMetaStorage {
     private static final System.Logger LOG = System.getLogger(FileVoteStorage.class.getName());
     static final String FORMAT = "walrus-vote-1";
     private static final int RESERVE_BYTES = 16 << 10;
-    private static final long ROOM_LOOK_MILLIS = 100;
 
     /** Puts a whole new content in a file's place, durably. */
     public interface Replacement {
@@ -140,11 +137,11 @@ public final class FileVoteStorage implements RaftMetaStorage {
                 replacement.replace(file, content);
                 isDone = true;
             } catch (IOException e) {
-                if (!FullDisk.isToldBy(e) || hasGivenUp) {
+                if (!Shortage.caused(e) || hasGivenUp) {
                     throw e;
                 }
                 if (!Files.deleteIfExists(reserve)) {
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(ROOM_LOOK_MILLIS));
+                    Shortage.pause();
                 }
             }
         }

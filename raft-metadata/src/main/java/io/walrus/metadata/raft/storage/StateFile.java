@@ -17,6 +17,9 @@ public final class StateFile {
     public static final String NAME = "state";
     static final String FORMAT = "walrus-metadata-state-1";
 
+    /** A member stops if it cannot load a snapshot, so it waits a minute for a descriptor. */
+    private static final long PAUSES_MAX = 60_000 / Shortage.PAUSE_MILLIS;
+
     private final MetadataCodec codec = new MetadataCodec();
 
     /** Writes and forces it. Blocking. */
@@ -61,11 +64,24 @@ public final class StateFile {
 
     private static byte[] contentOf(Path file) throws IOException {
         byte[] content = new byte[Math.toIntExact(Files.size(file))];
-        try (InputStream in = Files.newInputStream(file)) {
+        try (InputStream in = open(file)) {
             for (int at = 0; at < content.length; at += DurableFile.IO_BYTES_MAX) {
                 in.readNBytes(content, at, Math.min(DurableFile.IO_BYTES_MAX, content.length - at));
             }
         }
         return content;
+    }
+
+    private static InputStream open(Path file) throws IOException {
+        for (int pauses = 0; ; pauses++) {
+            try {
+                return Files.newInputStream(file);
+            } catch (IOException refused) {
+                if (pauses == PAUSES_MAX || !Shortage.caused(refused)) {
+                    throw refused;
+                }
+                Shortage.pause();
+            }
+        }
     }
 }
