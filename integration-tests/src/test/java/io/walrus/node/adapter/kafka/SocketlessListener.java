@@ -5,6 +5,7 @@ import io.netty.buffer.Unpooled;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.node.adapter.spi.KafkaFrontEnd;
 import io.walrus.node.adapter.spi.KafkaOptions;
+import io.walrus.node.adapter.tcp.ClientSocket;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -2,6 +2,7 @@ package io.walrus.node.adapter.kafka;
 
 import io.netty.buffer.ByteBuf;
 import io.walrus.node.adapter.kafka.RequestRunner.Result;
+import io.walrus.node.adapter.tcp.ClientSocket;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.task.LoopShare;
 import io.walrus.node.task.MemoryBudget;

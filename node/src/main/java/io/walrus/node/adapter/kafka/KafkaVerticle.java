@@ -6,6 +6,7 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.node.adapter.tcp.NettyChannel;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.security.access.AccessRules;
@@ -82,7 +83,7 @@ final class KafkaVerticle extends VerticleBase {
         counts.opened();
         var connection =
                 new KafkaConnection(
-                        new KafkaSocket(socket),
+                        new NettyChannel(socket),
                         task -> context.runOnContext(turn -> task.run()),
                         shared);
         if (connections.isEmpty()) {

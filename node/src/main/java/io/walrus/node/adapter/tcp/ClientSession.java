@@ -502,12 +502,12 @@ final class ClientSession {
 
     private void closeAfterReply() {
         forgetRequests();
-        context.owner().setTimer(LINGER_MILLIS, done -> channel.closeAbruptly());
+        context.owner().setTimer(LINGER_MILLIS, done -> channel.close());
     }
 
     private void closeAbruptly() {
         forgetRequests();
-        channel.closeAbruptly();
+        channel.close();
     }
 
     /** The connection is gone: nothing is begun any more; answers under way go nowhere. */

@@ -1,30 +1,62 @@
 package io.walrus.node.adapter.tcp;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.CompositeByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
+import io.walrus.node.task.OutOfMemory;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
- * What a connection needs of its socket beyond the public API. This is the only use of internal
- * packages of Vert.x in this package. Event loop only.
+ * The Netty channel behind a socket. Going through Vert.x would copy each request and each reply
+ * once more. The client port and the Kafka port use the internal API of Vert.x only through this
+ * class. Event loop only.
  */
-final class NettyChannel {
+@SuppressWarnings("FutureReturnValueIgnored") // The socket's close handler reports the end.
+public final class NettyChannel implements ClientSocket {
 
     private final ChannelHandlerContext netty;
+    private final boolean usesTls;
 
-    NettyChannel(NetSocket socket) {
+    public NettyChannel(NetSocket socket) {
         this.netty = ((NetSocketInternal) socket).channelHandlerContext();
+        this.usesTls = socket.isSsl();
     }
 
-    /**
-     * Stops or resumes reading at once. A socket that is paused through Vert.x still buffers more
-     * than a mebibyte, which no budget would cover.
-     */
-    void setReading(boolean isReading) {
-        netty.channel().config().setAutoRead(isReading);
+    /** The reader runs outside any Vert.x context. */
+    @Override
+    public void onRead(Consumer<ByteBuf> reader) {
+        netty.pipeline()
+                .addBefore(
+                        netty.name(),
+                        "reader",
+                        new ChannelInboundHandlerAdapter() {
+                            @Override
+                            public void channelRead(ChannelHandlerContext unused, Object read) {
+                                reader.accept((ByteBuf) read);
+                            }
+                        });
+    }
+
+    @Override
+    public boolean usesTls() {
+        return usesTls;
+    }
+
+    @Override
+    public InetSocketAddress remoteAddress() {
+        return netty.channel().remoteAddress() instanceof InetSocketAddress known
+                ? known
+                : new InetSocketAddress(0);
     }
 
     /** Lets reads grow to this size while they fill their buffer. Call it before the first read. */
@@ -39,21 +71,74 @@ final class NettyChannel {
                                 .maxMessagesPerRead(4));
     }
 
-    /** How many bytes of the oldest unfinished write the operating system has taken. */
-    long bytesSentOfCurrentWrite() {
+    /**
+     * A socket that is paused through Vert.x still buffers more than a mebibyte, which no budget
+     * would cover.
+     */
+    @Override
+    public void setReading(boolean isReading) {
+        netty.channel().config().setAutoRead(isReading);
+    }
+
+    @Override
+    public void send(List<ByteBuffer> buffers, Runnable ended) {
+        netty.writeAndFlush(inDirectMemory(buffers))
+                .addListener(
+                        sent -> {
+                            if (sent.cause() != null) {
+                                OutOfMemory.check(sent.cause());
+                                close();
+                            }
+                            ended.run();
+                        });
+    }
+
+    /**
+     * Refers to the direct buffers and copies the others. Netty would merge heap buffers on the
+     * heap before it copies them to direct memory.
+     */
+    private ByteBuf inDirectMemory(List<ByteBuffer> buffers) {
+        if (buffers.stream().noneMatch(ByteBuffer::isDirect)) {
+            return copyOf(buffers);
+        }
+        CompositeByteBuf out = netty.alloc().compositeDirectBuffer(Integer.MAX_VALUE);
+        for (ByteBuffer buffer : buffers) {
+            out.addComponent(
+                    true,
+                    buffer.isDirect() ? Unpooled.wrappedBuffer(buffer) : copyOf(List.of(buffer)));
+        }
+        return out;
+    }
+
+    private ByteBuf copyOf(List<ByteBuffer> buffers) {
+        int bytes = 0;
+        for (ByteBuffer buffer : buffers) {
+            bytes = Math.addExact(bytes, buffer.remaining());
+        }
+        ByteBuf out = netty.alloc().ioBuffer(bytes);
+        buffers.forEach(buffer -> out.writeBytes(buffer.duplicate()));
+        return out;
+    }
+
+    @Override
+    public long bytesSentOfCurrentWrite() {
         ChannelOutboundBuffer unsent = netty.channel().unsafe().outboundBuffer();
         return unsent == null ? 0 : unsent.currentProgress();
     }
 
     /** Netty would run an ordinary task before it polls the sockets, for up to a second. */
-    @SuppressWarnings("FutureReturnValueIgnored") // The task reports its own failures.
-    void runAfterReads(Runnable task) {
+    @Override
+    public void runAfterReads(Runnable task) {
         netty.executor().schedule(task, 0, TimeUnit.NANOSECONDS);
     }
 
-    /** Closes without waiting until the peer has read everything, which may never happen. */
-    @SuppressWarnings("FutureReturnValueIgnored") // The socket's close handler reports the end.
-    void closeAbruptly() {
+    @Override
+    public void close() {
         netty.close();
+    }
+
+    @Override
+    public void closeAfter(long millis) {
+        netty.executor().schedule(this::close, millis, TimeUnit.MILLISECONDS);
     }
 }

@@ -1,4 +1,4 @@
-package io.walrus.node.adapter.kafka;
+package io.walrus.node.adapter.tcp;
 
 import io.netty.buffer.ByteBuf;
 import java.net.InetSocketAddress;
@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The bytes to and from one Kafka client. Event loop only. */
-interface ClientSocket {
+/** The bytes to and from one client. Event loop only. */
+public interface ClientSocket {
 
     /** Passes each read to a reader, which must release it. */
     void onRead(Consumer<ByteBuf> reader);
