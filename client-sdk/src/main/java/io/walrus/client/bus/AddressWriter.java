@@ -22,6 +22,9 @@ final class AddressWriter {
 
     private static final int WAITING_BYTES_MAX = 64 << 20;
 
+    /** Beyond this, the topics that exist are forgotten, and each costs one more request. */
+    static final int TOPICS_MAX = 10_000;
+
     private final WalrusClient client;
     private final int partitions;
     private final RecordKeys keys;
@@ -49,6 +52,9 @@ final class AddressWriter {
     }
 
     private Future<Void> put(String topic, TopicRecord entry, @Nullable Context caller) {
+        if (topics.size() >= TOPICS_MAX && !topics.containsKey(topic)) {
+            topics.values().removeIf(known -> known.isDrained);
+        }
         OpenTopic open = topics.computeIfAbsent(topic, OpenTopic::new);
         return open.put(entry, caller)
                 .onFailure(
@@ -75,6 +81,9 @@ final class AddressWriter {
         private int waiting;
         private long waitingBytes;
 
+        /** Whether the entries that waited for the topic were all passed to the client. */
+        private volatile boolean isDrained;
+
         OpenTopic(String name) {
             this.name = name;
             TopicCreation.topic(client, name, partitions)
@@ -84,6 +93,7 @@ final class AddressWriter {
 
         private synchronized void created() {
             exists.complete();
+            isDrained = true;
         }
 
         synchronized Future<Void> put(TopicRecord entry, @Nullable Context caller) {

@@ -66,6 +66,21 @@ class AddressWriterTest {
     }
 
     @Test
+    void topicsOfShortLivedAddressesAreForgotten() {
+        log.registered.complete(Reply.ok());
+        TopicRecord message = TopicRecord.of(null, "x");
+        for (int i = 0; i <= AddressWriter.TOPICS_MAX; i++) {
+            await(writer.write("topic-" + i, message));
+        }
+        log.registered = Promise.promise();
+        log.registered.complete(new Reply.Err(ErrorCode.BUSY, "asked again"));
+
+        await(writer.write("topic-" + AddressWriter.TOPICS_MAX, message));
+        assertThatThrownBy(() -> await(writer.write("topic-0", message)))
+                .hasMessageContaining("asked again");
+    }
+
+    @Test
     void topicThatCouldNotBeCreatedIsTriedAgain() {
         Future<Void> first = writer.write("orders", TopicRecord.of(null, "first"));
         Promise<Reply> refused = log.registered;
