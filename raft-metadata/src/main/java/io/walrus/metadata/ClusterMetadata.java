@@ -64,6 +64,9 @@ public record ClusterMetadata(
     /** The maximum number of replicas of a segment. */
     public static final int REPLICAS_MAX = 7;
 
+    /** The maximum number of named cursors of a partition. */
+    public static final int NAMED_CURSORS_MAX = Cursors.NAMED_MAX;
+
     /** The state before any command has been applied. */
     public static final ClusterMetadata EMPTY =
             new ClusterMetadata(

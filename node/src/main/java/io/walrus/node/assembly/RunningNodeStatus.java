@@ -20,7 +20,7 @@ import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.observe.status.HealthCheck;
 import io.walrus.node.observe.status.NodeFacts;
 import io.walrus.node.observe.status.NodeStatus;
-import io.walrus.node.observe.status.RecentReplicaCounts;
+import io.walrus.node.observe.status.RecentValue;
 import io.walrus.node.observe.status.ReplicaCounts;
 import io.walrus.node.observe.status.TopicCensus;
 import io.walrus.node.operation.transaction.TransactionReport;
@@ -32,6 +32,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.PackReport;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
@@ -65,7 +66,8 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     private final NodeOptions options;
     private final NodeWiring wiring;
     private final LongSupplier clockNanos;
-    private final RecentReplicaCounts replicaCounts;
+    private final RecentValue<Usages> usages;
+    private final RecentValue<ReplicaCounts> replicaCounts;
     private final TopicCensus census = new TopicCensus();
     private final DiskForecast diskForecast = new DiskForecast();
     private final ConnectionCounts httpConnections = new ConnectionCounts();
@@ -76,7 +78,10 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
         this.options = options;
         this.wiring = wiring;
         this.clockNanos = clockNanos;
-        this.replicaCounts = new RecentReplicaCounts(() -> ReplicaCounts.of(this), clockNanos);
+        this.usages =
+                new RecentValue<>(
+                        () -> wiring.dataPlane().orElseThrow().limits().measure(), clockNanos);
+        this.replicaCounts = new RecentValue<>(() -> ReplicaCounts.of(this), clockNanos);
     }
 
     @Override
@@ -218,7 +223,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public double usedRatio(Limit limit) {
-        return wiring.dataPlane().map(plane -> plane.limits().ratioOf(limit)).orElse(0.0);
+        return wiring.dataPlane().map(plane -> usages.get().ratioOf(limit)).orElse(0.0);
     }
 
     @Override

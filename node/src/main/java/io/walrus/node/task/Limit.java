@@ -9,18 +9,41 @@ public enum Limit {
             "close unused clients, or raise connectionsMax and 'ulimit -n'"),
     OPEN_FILES("the open files of its process", "raise 'ulimit -n', and restart it"),
     TOPICS("the number of topics", "delete unused topics, or raise topicsMax"),
+    NAMED_CURSORS(
+            "the named cursors of one partition", "remove unused ones with 'walrus cursor delete'"),
+    WAITING_READS(
+            "the places at which readers wait for entries", "spread the readers over more nodes"),
+    WAITING_TAKES("the workers that wait for entries", "spread the workers over more nodes"),
     GROUP_MEMORY(
             "the memory for the unfinished entries of groups",
             "let the workers acknowledge some, or give the node a larger heap"),
     GROUP_ENTRIES(
             "the unfinished entries of one group in one partition",
             "let the workers acknowledge some, or add partitions"),
+    BLOCKED_ENTRIES(
+            "the entries of one group that wait for an earlier entry of their key",
+            "find the key that is stuck, or add partitions"),
+    REDRIVEN_ENTRIES(
+            "the unfinished redriven entries of one group", "let the workers acknowledge some"),
+    TRANSACTIONAL_ACKS(
+            "the entries of one group that open transactions have acknowledged",
+            "use smaller transactions"),
+    LATE_ACKS(
+            "the dead letters of one group that were acknowledged late",
+            "run 'walrus group redrive', and use a longer hold time"),
+    KAFKA_GROUP_MEMBERS(
+            "the members of one Kafka group", "stop idle consumers, or split the group"),
+    KAFKA_GROUP_CONFIGS(
+            "the Kafka groups of one coordinator that have configs",
+            "delete the configs of unused groups"),
     KAFKA_GROUP_MEMORY(
             "the memory for the Kafka groups of one coordinator",
             "delete unused groups, or give the node a larger heap"),
     TRANSACTIONS(
             "the unfinished transactions of one coordinator",
             "find stuck ones with 'walrus transaction list'"),
+    TRANSACTION_PARTICIPANTS(
+            "the partitions, groups and cursors of one transaction", "use smaller transactions"),
     TRANSACTIONAL_IDS("the recently used transactional ids of one coordinator", "reuse ids");
 
     private final String subject;
@@ -37,7 +60,7 @@ public enum Limit {
     }
 
     /** Says what is limited and what an operator can do. */
-    public String explanation() {
-        return "%s, which limits %s; %s".formatted(label(), subject, advice);
+    String explanation(String place) {
+        return "%s%s, which limits %s; %s".formatted(label(), place, subject, advice);
     }
 }

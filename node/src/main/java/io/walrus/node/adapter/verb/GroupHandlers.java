@@ -11,6 +11,8 @@ import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.operation.wait.Watches;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Call;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
@@ -45,6 +47,12 @@ public final class GroupHandlers implements VerbTable.Feature {
                 (take, request, answer) ->
                         handlers.run(request.atOnce(take, answer, clockNanos.getAsLong()));
         this.waiting = new LongTakes(atOnce, this::watchCoordinator, waiters, clockNanos);
+    }
+
+    /** Has the number of waiting workers watched. */
+    public GroupHandlers watchedBy(Limits limits) {
+        limits.watch(Limit.WAITING_TAKES, waiting::usedRatio);
+        return this;
     }
 
     @Override

@@ -70,6 +70,10 @@ final class LongTakes {
         this.clockNanos = clockNanos;
     }
 
+    double usedRatio() {
+        return (double) count.get() / WAITING_MAX;
+    }
+
     /** Replies with entries once there are some; at the time-out, with EMPTY or the last error. */
     void add(GroupCommand.Take take, RoutedRequest request) {
         if (count.incrementAndGet() > WAITING_MAX) {

@@ -157,7 +157,7 @@ public final class HealthCheck {
         var warnings = new ArrayList<String>();
         for (Limits.Usage usage : parts.plane().limits().nearOrReached()) {
             if (usage.isReached()) {
-                String detail = usage.limit().explanation();
+                String detail = usage.explanation();
                 faults.add(HealthReason.of(HealthCode.LIMIT_REACHED, self.id(), detail));
             } else {
                 warnings.add(usage.warning(self.id()));

@@ -1,7 +1,7 @@
 package io.walrus.node.operation.coordinator;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import java.util.List;
 
 /**
@@ -34,8 +34,14 @@ public interface Coordinator {
     /** Returns the approximate size of the state on the heap. */
     long stateBytes();
 
-    /** Returns the share of a limit that this coordinator uses, or 0 if it has no such limit. */
-    default double usedRatio(Limit limit) {
+    /** Adds the use of its limits, if it has any. */
+    default void measure(Usages usages) {}
+
+    /**
+     * Returns how long the term should last even if its log is long, so that the timeouts which
+     * every term starts again can expire.
+     */
+    default long termMillisMin() {
         return 0;
     }
 }

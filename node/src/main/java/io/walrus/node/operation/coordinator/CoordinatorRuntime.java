@@ -10,6 +10,7 @@ import io.walrus.node.operation.topic.StateReplicas;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.TopicFailure;
 import java.util.Comparator;
@@ -85,23 +86,16 @@ public final class CoordinatorRuntime {
                 .toList();
     }
 
-    /** Makes the fullest coordinator of each kind stand for its limits. */
-    public void reportTo(Limits limits) {
-        limits.watch(
-                Limit.GROUP_MEMORY,
-                () -> kinds.stream().mapToDouble(kind -> kind.memory.usedRatio()).max().orElse(0));
-        for (Limit limit :
-                List.of(Limit.GROUP_ENTRIES, Limit.TRANSACTIONS, Limit.TRANSACTIONAL_IDS)) {
-            limits.watch(limit, () -> usedRatio(limit));
+    /** Adds the use of the limits of all coordinators. */
+    public void measure(Usages usages) {
+        for (Terms<?> kind : kinds) {
+            usages.add(Limit.GROUP_MEMORY, kind.memory.usedRatio());
+            kind.loaded().forEach(coordinator -> coordinator.measure(usages));
         }
     }
 
-    private double usedRatio(Limit limit) {
-        return kinds.stream()
-                .<Coordinator>flatMap(Terms::loaded)
-                .mapToDouble(coordinator -> coordinator.usedRatio(limit))
-                .max()
-                .orElse(0);
+    public void reportTo(Limits limits) {
+        limits.watch(this::measure);
     }
 
     /** Ends the background work of all terms. */

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.coordinator;
 
-import io.walrus.node.task.FailureLog;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -13,21 +12,16 @@ public final class StateMemory {
 
     private final long bytesMax;
     private final AtomicLong usedBytes = new AtomicLong();
-    private final FailureLog full = new FailureLog(() -> "growing the state of coordinators");
-    private final String whenFull;
+
     private volatile Runnable whenBelowLimit = () -> {};
 
-    /**
-     * @param whenFull is logged at the limit, and tells an operator what to do
-     */
-    public StateMemory(long bytesMax, String whenFull) {
+    public StateMemory(long bytesMax) {
         this.bytesMax = bytesMax;
-        this.whenFull = whenFull;
     }
 
     /** For coordinators that enforce a limit of their own. */
     public static StateMemory unlimited() {
-        return new StateMemory(Long.MAX_VALUE, "");
+        return new StateMemory(Long.MAX_VALUE);
     }
 
     /** Sets what runs each time that the use falls below the limit. It must not block. */
@@ -47,14 +41,8 @@ public final class StateMemory {
     /** Records that a state has grown or shrunk by this many bytes. */
     void add(long bytes) {
         long used = usedBytes.addAndGet(bytes);
-        if (used < bytesMax) {
-            full.succeeded();
-            if (used - bytes >= bytesMax) {
-                whenBelowLimit.run();
-            }
-        } else {
-            full.failed(
-                    "the limit of %d MiB is reached, so %s".formatted(bytesMax >> 20, whenFull));
+        if (used < bytesMax && used - bytes >= bytesMax) {
+            whenBelowLimit.run();
         }
     }
 }

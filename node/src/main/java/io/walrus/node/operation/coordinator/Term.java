@@ -2,6 +2,7 @@ package io.walrus.node.operation.coordinator;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.coordinator.StateMachine.Loaded;
@@ -34,6 +35,9 @@ final class Term<C extends Coordinator> {
 
     /** Without requests, the time between loads grows up to this. */
     private static final long RETRY_MILLIS_MAX = 5_000;
+
+    /** How many times the usual size a log may reach before {@link Coordinator#termMillisMin}. */
+    private static final int GROWTH_MAX = 8;
 
     /** One load, of the topic as the metadata showed it then. The first has the number 1. */
     private record Attempt<C>(
@@ -142,15 +146,24 @@ final class Term<C extends Coordinator> {
         log.flush();
         // The source stays. Unless each append is synced, a power cut may take the new snapshot.
         TopicMetadata topic = loaded.topic();
-        if (loaded.state().isPresent() && topic.firstSegment().number() < loaded.source()) {
+        int kept = firstNeeded(loaded);
+        if (topic.firstSegment().number() < kept) {
             runtime.metadata.propose(
                     new MetadataCommand.RemoveSegments(
                             topic.name(),
                             topic.id(),
-                            loaded.source(),
+                            kept,
                             runtime.metadata.view().retentionOf(topic)));
         }
         return coordinator;
+    }
+
+    /** A topic that never got a state would otherwise gain an empty segment in every term. */
+    private static int firstNeeded(Loaded<?> loaded) {
+        SegmentMetadata open = loaded.topic().lastSegment();
+        return !loaded.hasPassedLoss() && open.baseOffset().orElse(-1) == 0
+                ? open.number()
+                : loaded.source();
     }
 
     private void settle(Attempt<C> ended, C coordinator, @Nullable Throwable failure) {
@@ -215,8 +228,9 @@ final class Term<C extends Coordinator> {
         long nextMillis = coordinator.tick();
         count(coordinator.stateBytes());
         Terms.Limits limits = terms.limits;
+        int growth = ageMillis < coordinator.termMillisMin() ? GROWTH_MAX : 1;
         if (log.isBroken()
-                || log.isLongerThan(limits.segmentBytes())
+                || log.isLongerThan(growth * limits.segmentBytes())
                 || coordinator.wantsRollover()) {
             long millisMin = log.isDiskFull() ? limits.diskFullMillisMin() : limits.termMillisMin();
             if (ageMillis >= millisMin) {

@@ -8,7 +8,7 @@ import io.walrus.node.operation.group.GroupChange.Kind;
 import io.walrus.node.operation.read.TopicReads;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.segment.RefusedException;
-import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -328,8 +328,8 @@ public final class GroupCoordinator implements Coordinator {
     }
 
     @Override
-    public double usedRatio(Limit limit) {
-        return limit == Limit.GROUP_ENTRIES ? store.usedRatio() : 0;
+    public void measure(Usages usages) {
+        store.measure(usages, group);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.walrus.node.operation.group;
 
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.GroupCommand;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -316,10 +318,18 @@ final class GroupState {
         return Math.max(0, isByKey() ? free : Math.min(free, wanted));
     }
 
-    /** It is 1 when there is no {@link #room}. */
-    double usedRatio() {
-        return Math.max(
-                (double) pending.size() / PENDING_MAX, (double) pending.blocked() / BLOCKED_MAX);
+    void measure(Usages usages, GroupOfTopic group) {
+        usages.add(Limit.GROUP_ENTRIES, (double) pending.size() / PENDING_MAX, group);
+        usages.add(Limit.BLOCKED_ENTRIES, (double) pending.blocked() / BLOCKED_MAX, group);
+        usages.add(Limit.REDRIVEN_ENTRIES, (double) letters.size() / Redrive.REDRIVEN_MAX, group);
+        usages.add(
+                Limit.TRANSACTIONAL_ACKS,
+                (double) reserved.size() / ReservedEntries.COUNT_MAX,
+                group);
+        usages.add(
+                Limit.LATE_ACKS,
+                (double) buriedEntries.acknowledgedCount() / BuriedEntries.PLACES_MAX,
+                group);
     }
 
     /**

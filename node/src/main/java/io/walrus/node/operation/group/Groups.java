@@ -119,10 +119,7 @@ public final class Groups {
             Scheduler scheduler,
             LongSupplier clockMillis) {
         this.runtime = runtime;
-        var states =
-                new StateMemory(
-                        stateBytesMax,
-                        "large groups deliver no new entries; let the workers acknowledge some, or give the node a larger heap");
+        var states = new StateMemory(stateBytesMax);
         this.terms = runtime.newTerms(LIMITS, states);
         states.whenBelowLimit(terms::wakeAll);
         this.metadata = metadata;

@@ -25,7 +25,7 @@ import java.util.function.LongSupplier;
 final class Redrive {
 
     /** Limits the pending entries with a letter, whose place takes about 90 bytes. */
-    private static final int REDRIVEN_MAX = 1_000_000;
+    static final int REDRIVEN_MAX = 1_000_000;
 
     /**
      * What a redrive needs to know about a dead letter.

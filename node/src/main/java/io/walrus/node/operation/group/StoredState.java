@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.node.operation.coordinator.StateLog;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -95,8 +96,10 @@ final class StoredState {
         return result;
     }
 
-    synchronized double usedRatio() {
-        return state == null ? 0 : state.usedRatio();
+    synchronized void measure(Usages usages, GroupOfTopic group) {
+        if (state != null) {
+            state.measure(usages, group);
+        }
     }
 
     /** Sets the listener that gets the first due time whenever that moves to an earlier time. */

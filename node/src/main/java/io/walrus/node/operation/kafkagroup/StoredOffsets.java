@@ -12,6 +12,8 @@ import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.LinkedHashMap;
@@ -27,7 +29,8 @@ import java.util.function.Supplier;
  * it is stored. Any thread may call; the lock keeps the changes in order.
  *
  * <p>Each rollover moves the coordinator, so these segments ignore the size limits of the node.
- * They end at 32 MiB, or at three times the size of the snapshot if that is more.
+ * They end at 32 MiB, or at three times the size of the snapshot if that is more. They may grow
+ * further while the sessions of the loaded members can still expire.
  */
 public final class StoredOffsets implements Coordinator {
 
@@ -47,6 +50,8 @@ public final class StoredOffsets implements Coordinator {
     private final Map<OffsetKey, CommittedOffset> untaken = new LinkedHashMap<>();
 
     private CompletionStage<Void> applied = CompletableFuture.completedStage(null);
+
+    private volatile long termMillisMin;
 
     StoredOffsets(
             TopicMetadata topic,
@@ -199,6 +204,23 @@ public final class StoredOffsets implements Coordinator {
     @Override
     public boolean wantsRollover() {
         return ports.areOnlyElsewhere() && ports.isAnyLive();
+    }
+
+    @Override
+    public void measure(Usages usages) {
+        usages.add(
+                Limit.KAFKA_GROUP_CONFIGS,
+                (double) state.groupsWithConfigs().size() / KafkaGroupSettings.GROUPS_MAX);
+    }
+
+    /** Sets {@link #termMillisMin}, which only the Kafka listener knows. */
+    public void lastAtLeast(long millis) {
+        termMillisMin = millis;
+    }
+
+    @Override
+    public long termMillisMin() {
+        return termMillisMin;
     }
 
     @Override

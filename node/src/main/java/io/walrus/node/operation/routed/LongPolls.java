@@ -162,6 +162,11 @@ public final class LongPolls {
                 () -> !request.isConnected().getAsBoolean() || isOver.getAsBoolean());
     }
 
+    /** The share of the limit on places that is in use. */
+    public double usedRatio() {
+        return (double) placeCount.get() / PLACES_MAX;
+    }
+
     private CompletionStage<List<Found>> startWithinLimit(LongPoll poll) {
         int places = poll.placeCount();
         if (placeCount.addAndGet(places) <= PLACES_MAX) {

@@ -12,7 +12,7 @@ import io.walrus.node.operation.transaction.TransactionState.Unfinished;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.producer.InTransaction;
-import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.Pauses;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
@@ -386,7 +386,7 @@ final class TransactionCoordinator implements Coordinator {
     }
 
     @Override
-    public synchronized double usedRatio(Limit limit) {
-        return rules.usedRatio(limit);
+    public synchronized void measure(Usages usages) {
+        rules.measure(usages);
     }
 }

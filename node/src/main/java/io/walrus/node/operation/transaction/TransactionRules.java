@@ -11,6 +11,7 @@ import io.walrus.node.operation.transaction.TransactionState.Unfinished;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayList;
@@ -254,18 +255,17 @@ final class TransactionRules {
     }
 
     /** Idle ids do not count, because they make room for new ones. */
-    double usedRatio(Limit limit) {
-        return switch (limit) {
-            case TRANSACTIONS ->
-                    Math.max(
-                            (double) state.unfinished().size() / UNFINISHED_MAX,
-                            (double) state.participantCount() / ALL_PARTICIPANTS_MAX);
-            case TRANSACTIONAL_IDS -> {
-                long idle = idleIds(clockMillis.getAsLong() - IDLE_MILLIS_MIN).count();
-                yield (double) (state.holders().size() - idle) / IDS_MAX;
-            }
-            default -> 0;
-        };
+    void measure(Usages usages) {
+        usages.add(Limit.TRANSACTIONS, (double) state.unfinished().size() / UNFINISHED_MAX);
+        usages.add(Limit.TRANSACTIONS, (double) state.participantCount() / ALL_PARTICIPANTS_MAX);
+        for (Unfinished one : state.unfinished()) {
+            usages.add(
+                    Limit.TRANSACTION_PARTICIPANTS,
+                    (double) one.participants.size() / PARTICIPANTS_MAX,
+                    "transaction " + one.number());
+        }
+        long idle = idleIds(clockMillis.getAsLong() - IDLE_MILLIS_MIN).count();
+        usages.add(Limit.TRANSACTIONAL_IDS, (double) (state.holders().size() - idle) / IDS_MAX);
     }
 
     /** Ids are forgotten only here, since only new ones make the state grow. */

@@ -9,7 +9,7 @@ class StateMemoryTest {
 
     @Test
     void listenerRunsOnlyWhenTheUseFallsBelowTheLimit() {
-        var memory = new StateMemory(100, "this test continues");
+        var memory = new StateMemory(100);
         var calls = new AtomicInteger();
         memory.whenBelowLimit(calls::incrementAndGet);
 

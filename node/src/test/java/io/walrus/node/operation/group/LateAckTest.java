@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
 import io.walrus.node.storage.format.VarBytes;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -108,9 +110,12 @@ class LateAckTest {
         batches.forEach(batch -> assertThat(group.acknowledge(batch)).isEqualTo(Reply.ok()));
 
         assertRefused(group.acknowledge(last), ErrorCode.AT_LIMIT);
+        assertThat(Usages.of(group.runtime::measure).ratioOf(Limit.LATE_ACKS)).isOne();
 
         failOver(2);
         assertThat(group.redrive()).isEqualTo(last.size());
+        assertThat(Usages.of(group.runtime::measure).ratioOf(Limit.REDRIVEN_ENTRIES))
+                .isEqualTo(0.001);
         assertThat(group.redrive()).isZero();
         group.take(last.size());
         group.expire();

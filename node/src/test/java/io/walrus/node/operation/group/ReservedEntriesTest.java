@@ -3,6 +3,8 @@ package io.walrus.node.operation.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.storage.producer.InTransaction.Marker;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -143,6 +145,7 @@ final class ReservedEntriesTest {
         }
         List<Receipt> last = node.take(1);
         assertRefused(reserve(2, last), ErrorCode.AT_LIMIT);
+        assertThat(Usages.of(node.runtime::measure).ratioOf(Limit.TRANSACTIONAL_ACKS)).isOne();
         end(1, true);
         assertThat(reserve(2, last)).isEqualTo(Reply.ok());
     }

@@ -12,6 +12,8 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SetKafkaAddress;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -58,6 +60,28 @@ final class CommittedOffsetsTest {
         assertThat(log().state().offsets())
                 .containsExactlyInAnyOrderElementsOf(offsetsOf(largeChange(7)));
         assertThat(node.openSegment(0)).hasSize(5);
+    }
+
+    @Test
+    void topicThatNeverGetsAStateKeepsNoEmptySegments() {
+        node.entriesLeft = 0;
+        for (int term = 0; term < 5; term++) {
+            node.roll(0, 1);
+            assertThat(commit(1)).isCompletedExceptionally();
+        }
+        assertThat(node.own(0).segments()).hasSize(1);
+
+        node.entriesLeft = Integer.MAX_VALUE;
+        node.roll(0, 1);
+        assertThat(commit(2)).isCompleted();
+    }
+
+    @Test
+    void groupsWithConfigsCountTowardsTheirLimit() {
+        assertThat(log().write(List.of(new StateRecord.Config("g", "name", "1")))).isCompleted();
+
+        assertThat(Usages.of(node.runtime::measure).ratioOf(Limit.KAFKA_GROUP_CONFIGS))
+                .isEqualTo(1.0 / KafkaGroupSettings.GROUPS_MAX);
     }
 
     @Test

@@ -69,7 +69,7 @@ public final class OneCoordinator implements CoordinatorNode, Participants.Coord
 
     public volatile ErrorCode error = ErrorCode.UNKNOWN;
     boolean isUnreadable;
-    final Set<SegmentId> rollOvers = ConcurrentHashMap.newKeySet();
+    public final Set<SegmentId> rollOvers = ConcurrentHashMap.newKeySet();
 
     private final Map<StoredSegment, List<Buffer>> segments = new ConcurrentHashMap<>();
 

@@ -12,6 +12,7 @@ import io.walrus.node.operation.transaction.CoordinatorRequest.Join;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
 import java.io.IOException;
@@ -119,7 +120,7 @@ class TransactionRulesTest {
         TransactionalProducer late = init("late");
 
         assertRefused(ErrorCode.AT_LIMIT, () -> join(late));
-        assertThat(rules.usedRatio(Limit.TRANSACTIONS)).isOne();
+        assertThat(Usages.of(rules::measure).ratioOf(Limit.TRANSACTIONS)).isOne();
         state.apply(new TransactionRecord.Finished(state.unfinished().iterator().next().number()));
         assertThat(join(late)).isPositive();
     }
@@ -136,6 +137,7 @@ class TransactionRulesTest {
                         true));
 
         assertRefused(ErrorCode.AT_LIMIT, () -> join(producer));
+        assertThat(Usages.of(rules::measure).ratioOf(Limit.TRANSACTION_PARTICIPANTS)).isOne();
     }
 
     @Test
@@ -143,10 +145,10 @@ class TransactionRulesTest {
         join(init("busy"));
         IntStream.range(1, TransactionRules.IDS_MAX).forEach(i -> init("id-" + i));
         assertRefused(ErrorCode.AT_LIMIT, () -> init("late"));
-        assertThat(rules.usedRatio(Limit.TRANSACTIONAL_IDS)).isOne();
+        assertThat(Usages.of(rules::measure).ratioOf(Limit.TRANSACTIONAL_IDS)).isOne();
 
         nowMillis += 600_000;
-        assertThat(rules.usedRatio(Limit.TRANSACTIONAL_IDS)).isLessThan(0.01);
+        assertThat(Usages.of(rules::measure).ratioOf(Limit.TRANSACTIONAL_IDS)).isLessThan(0.01);
         init("late");
 
         assertThat(state.holder("busy")).isPresent();

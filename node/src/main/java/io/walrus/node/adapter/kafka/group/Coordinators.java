@@ -10,6 +10,7 @@ import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.EscapingLogger;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
@@ -76,8 +77,8 @@ final class Coordinators implements AutoCloseable {
 
     private final Map<StoredOffsets, Shard> shards = new LinkedHashMap<>();
 
-    /** The memory of each shard, for other threads. */
-    private volatile List<ShardMemory> memories = List.of();
+    /** A copy of the shards, for other threads. */
+    private volatile List<Shard> published = List.of();
 
     private MetadataService.@Nullable Subscription changes;
     private @Nullable TopicImage image;
@@ -238,7 +239,7 @@ final class Coordinators implements AutoCloseable {
         if (shard == null) {
             shard = Shard.load(stored, image(), thread, scheduler, clock, settings);
             shards.put(stored, shard);
-            publishMemories();
+            published = List.copyOf(shards.values());
             stored.log().ended().thenRunAsync(() -> unload(stored), thread);
         }
         shard.followMarkers();
@@ -248,17 +249,12 @@ final class Coordinators implements AutoCloseable {
     private void unload(StoredOffsets stored) {
         if (!isClosed) {
             Optional.ofNullable(shards.remove(stored)).ifPresent(Shard::unload);
-            publishMemories();
+            published = List.copyOf(shards.values());
         }
     }
 
-    private void publishMemories() {
-        memories = shards.values().stream().map(Shard::memory).toList();
-    }
-
-    /** The share of its memory that the fullest shard uses. */
-    double usedRatio() {
-        return memories.stream().mapToDouble(ShardMemory::usedRatio).max().orElse(0);
+    void measure(Usages usages) {
+        published.forEach(shard -> shard.measure(usages));
     }
 
     private TopicImage image() {

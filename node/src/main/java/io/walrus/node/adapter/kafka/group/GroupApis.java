@@ -5,7 +5,6 @@ import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.storage.format.StoredTopic;
-import io.walrus.node.task.Limit;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +31,7 @@ public final class GroupApis implements AutoCloseable {
                         new Shard.Settings(
                                 Runtime.getRuntime().maxMemory() / 16,
                                 services.options().rebalanceDelayMillis()));
-        services.plane().limits().watch(Limit.KAFKA_GROUP_MEMORY, coordinators::usedRatio);
+        services.plane().limits().watch(coordinators::measure);
         var finder = new CoordinatorFinder(services);
         var members = new MemberApis(coordinators);
         var offsets = new OffsetApis(coordinators, services.metadata(), services.topics());

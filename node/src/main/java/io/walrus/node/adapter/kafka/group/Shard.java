@@ -9,6 +9,8 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.EscapingLogger;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TransactionalProducer;
@@ -59,6 +61,7 @@ final class Shard {
     private final ShardMemory memory;
     private final Subscriptions subscriptions = new Subscriptions();
     private final IdentityHashMap<CompletableFuture<?>, Boolean> waiting = new IdentityHashMap<>();
+    private final GroupSizes sizes = new GroupSizes();
     private TopicImage image;
     private boolean isUnloaded;
 
@@ -117,6 +120,10 @@ final class Shard {
         }
         shard.tasks.onResult(shard::afterTask);
         shard.kafka.onLoaded(image);
+        // Loading restarts all sessions, and a classic group stores the removal of a dead member
+        // only
+        // after the rebalance that follows.
+        offsets.lastAtLeast(2 * shard.tasks.longestTimeoutMillis());
         shard.memory.measure();
         return shard;
     }
@@ -166,6 +173,12 @@ final class Shard {
 
     ShardMemory memory() {
         return memory;
+    }
+
+    /** Adds the use of its limits. Any thread may call this method. */
+    void measure(Usages usages) {
+        usages.add(Limit.KAFKA_GROUP_MEMORY, memory.usedRatio());
+        usages.add(Limit.KAFKA_GROUP_MEMBERS, (double) sizes.largest() / ShardFactory.MEMBERS_MAX);
     }
 
     OffsetsState stored() {
@@ -282,7 +295,7 @@ final class Shard {
             if (result.replayRecords()) {
                 result.records().forEach(this::replay);
             } else {
-                result.records().forEach(subscriptions::follow);
+                result.records().forEach(this::follow);
             }
             return offsets.write(change);
         } catch (RuntimeException failure) {
@@ -296,7 +309,12 @@ final class Shard {
     /** The offset in the log matters only for pending offsets. */
     private void replay(CoordinatorRecord record) {
         kafka.replay(0, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, record);
+        follow(record);
+    }
+
+    private void follow(CoordinatorRecord record) {
         subscriptions.follow(record);
+        sizes.follow(record);
     }
 
     /** Runs a JoinGroup or SyncGroup, whose response may wait for the other members. */

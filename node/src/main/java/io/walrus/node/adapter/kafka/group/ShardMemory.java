@@ -19,10 +19,8 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
  */
 final class ShardMemory {
 
-    private static final System.Logger LOG = System.getLogger(ShardMemory.class.getName());
-
     private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long WARNING_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MEMBER_BYTES = 500;
 
     private final long bytesMax;
@@ -36,7 +34,6 @@ final class ShardMemory {
     private long joinedBytes;
     private long reservedBytes;
     private long sweptNanos;
-    private long warnedNanos;
     private volatile long measuredBytes;
     private volatile Refused refused;
 
@@ -53,8 +50,7 @@ final class ShardMemory {
         this.kafka = kafka;
         this.clockNanos = clockNanos;
         this.sweptNanos = clockNanos.getAsLong() - SWEEP_NANOS;
-        this.warnedNanos = clockNanos.getAsLong() - WARNING_NANOS;
-        this.refused = new Refused(0, warnedNanos);
+        this.refused = new Refused(0, clockNanos.getAsLong() - RECENT_NANOS);
     }
 
     /** Updates {@link #usedRatio} after a change of the groups. */
@@ -65,7 +61,7 @@ final class ShardMemory {
     /** A refused request counts for a minute, since the groups never quite fill the limit. */
     double usedRatio() {
         Refused latest = refused;
-        boolean isRecent = clockNanos.getAsLong() - latest.nanos() < WARNING_NANOS;
+        boolean isRecent = clockNanos.getAsLong() - latest.nanos() < RECENT_NANOS;
         return (double) (measuredBytes + (isRecent ? latest.bytes() : 0)) / bytesMax;
     }
 
@@ -73,7 +69,8 @@ final class ShardMemory {
     boolean hasRoom(long bytes, boolean isNew, RequestContext context) {
         long limit = isNew ? bytesMax : 2 * bytesMax;
         long now = clockNanos.getAsLong();
-        if (usedBytes() + bytes > limit && now - sweptNanos >= SWEEP_NANOS) {
+        // Members that have left would otherwise add up until the limit seems to be near.
+        if (now - sweptNanos >= (usedBytes() + bytes > limit ? SWEEP_NANOS : RECENT_NANOS)) {
             sweptNanos = now;
             forgetFormerMembers(context);
         }
@@ -82,10 +79,6 @@ final class ShardMemory {
         }
         measure();
         refused = new Refused(bytes, now);
-        if (now - warnedNanos >= WARNING_NANOS) {
-            warnedNanos = now;
-            LOG.log(System.Logger.Level.WARNING, refusal());
-        }
         return false;
     }
 

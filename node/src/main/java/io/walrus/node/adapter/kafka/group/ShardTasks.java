@@ -29,11 +29,15 @@ final class ShardTasks {
     /** The key of the task with which Kafka removes expired offsets. */
     private static final String EXPIRY = "expire-group-metadata";
 
+    /** The key of the only other task that belongs to no member. */
+    private static final String COUNTER = "group-size-counter";
+
     /** The heap that a task needs besides its key, including the member that it belongs to. */
     private static final int TASK_BYTES = 500;
 
     private static final class Task {
         Runnable cancel = () -> {};
+        long delayMillis;
     }
 
     private final Scheduler scheduler;
@@ -71,6 +75,15 @@ final class ShardTasks {
         return clock.isConfirmed() ? clock.earliestMillis() : 0;
     }
 
+    /** Returns the longest of the running timeouts of sessions and rebalances, or 0. */
+    long longestTimeoutMillis() {
+        return tasks.entrySet().stream()
+                .filter(task -> !task.getKey().equals(EXPIRY) && !task.getKey().equals(COUNTER))
+                .mapToLong(task -> task.getValue().delayMillis)
+                .max()
+                .orElse(0);
+    }
+
     void cancelAll() {
         List.copyOf(tasks.keySet()).forEach(this::cancel);
     }
@@ -82,6 +95,7 @@ final class ShardTasks {
             TimeoutOperation<CoordinatorRecord> operation) {
         cancel(key);
         var task = new Task();
+        task.delayMillis = delayMillis;
         tasks.put(key, task);
         bytes += bytesOf(key);
         Runnable due = () -> thread.execute(() -> run(key, task, retryMillis, operation));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.operation.kafkagroup.StateRecord;
+import io.walrus.node.task.Limit;
 import java.util.List;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
@@ -30,6 +31,41 @@ final class ClassicGroupTest {
         broker.pass(OneBroker.SESSION_MILLIS);
 
         assertThat(broker.heartbeat(member)).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void busyCoordinatorStaysUntilADeadMemberHasExpired() {
+        JoinGroupResponseData dead = broker.joinAndSync();
+        broker.move();
+        assertThat(broker.used(Limit.KAFKA_GROUP_MEMBERS)).isEqualTo(0.0001);
+        var filler = new StateRecord.Membership("filler", Buffer.buffer(new byte[33 << 20]), null);
+        broker.node
+                .offsets
+                .stored(OneBroker.PARTITION)
+                .thenCompose(log -> log.write(List.of(filler)))
+                .toCompletableFuture()
+                .join();
+
+        broker.pass(OneBroker.SESSION_MILLIS);
+        assertThat(broker.node.rollOvers).isEmpty();
+        assertThat(broker.heartbeat(dead)).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+        assertThat(broker.used(Limit.KAFKA_GROUP_MEMBERS)).isZero();
+
+        broker.pass(OneBroker.SESSION_MILLIS);
+        broker.commit("orders", 0, 1);
+        broker.pass(1_000);
+        assertThat(broker.node.rollOvers).hasSize(1);
+    }
+
+    @Test
+    void formerMembersDoNotAddUpToAWarning() {
+        for (int member = 0; member < 4; member++) {
+            broker.pass(60_000);
+            assertThat(join(joinRequest("", OneBroker.BYTES_MAX / 5))).isEqualTo(Errors.NONE);
+        }
+        broker.groups();
+
+        assertThat(broker.used(Limit.KAFKA_GROUP_MEMORY)).isBetween(0.2, 0.3);
     }
 
     @Test

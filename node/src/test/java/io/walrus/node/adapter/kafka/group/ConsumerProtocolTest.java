@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.task.Limit;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HexFormat;
@@ -47,6 +48,16 @@ final class ConsumerProtocolTest {
         broker.move();
 
         assertThat(partitions(send(next(second)))).containsExactly(1 - partitions(revoking).get(0));
+    }
+
+    @Test
+    void membersCountTowardsTheirLimitUntilTheyLeave() {
+        send(join("a").setSubscribedTopicNames(List.of("orders")));
+        var second = send(join("b").setSubscribedTopicNames(List.of("orders")));
+        assertThat(broker.used(Limit.KAFKA_GROUP_MEMBERS)).isEqualTo(0.0002);
+
+        send(next(second).setMemberEpoch(-1));
+        assertThat(broker.used(Limit.KAFKA_GROUP_MEMBERS)).isEqualTo(0.0001);
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.operation.kafkagroup.CommittedOffset;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
+import io.walrus.node.task.Limit;
 import io.walrus.protocol.Partition;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -220,10 +221,10 @@ final class OffsetApisTest {
 
         assertThat(broker.commit("payments", accepted, 1))
                 .isEqualTo(Errors.INVALID_COMMIT_OFFSET_SIZE);
-        assertThat(broker.coordinators.usedRatio()).isGreaterThan(1);
+        assertThat(broker.used(Limit.KAFKA_GROUP_MEMORY)).isGreaterThan(1);
         assertThat(broker.commit("payments", 0, 2)).isEqualTo(Errors.NONE);
         assertThat(deleteGroup()).isEqualTo(Errors.NONE);
-        assertThat(broker.coordinators.usedRatio()).isLessThan(0.1);
+        assertThat(broker.used(Limit.KAFKA_GROUP_MEMORY)).isLessThan(0.1);
         assertThat(broker.commit("payments", accepted, 1)).isEqualTo(Errors.NONE);
     }
 

@@ -8,6 +8,8 @@ import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.OneCoordinator;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
 import java.net.InetAddress;
@@ -241,6 +243,10 @@ final class OneBroker implements AutoCloseable {
                                                 .setPartitionIndexes(List.of(0))));
         var found = send(offsets::fetch, request, 1).join().topics().get(0).partitions().get(0);
         return found.errorCode() == 0 ? found.committedOffset() : Errors.forCode(found.errorCode());
+    }
+
+    double used(Limit limit) {
+        return Usages.of(coordinators::measure).ratioOf(limit);
     }
 
     List<String> groups() {

@@ -6,14 +6,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class RecentReplicaCountsTest {
+class RecentValueTest {
 
     @Test
     void segmentsAreCountedOnceASecondHoweverOftenTheNumberIsAskedFor() {
         var clock = new AtomicLong(Long.MAX_VALUE - 10);
         var counted = new AtomicInteger();
         var recent =
-                new RecentReplicaCounts(
+                new RecentValue<>(
                         () -> new ReplicaCounts(counted.incrementAndGet(), 0, 0, 0), clock::get);
 
         assertThat(recent.get().segments()).isEqualTo(1);
