@@ -26,7 +26,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.StoredLog;
-import io.walrus.node.storage.producer.ProducerTable;
+import io.walrus.node.storage.producer.ProducerMemory;
 import io.walrus.node.storage.read.SegmentReads;
 import io.walrus.node.storage.read.WarmRanges;
 import io.walrus.node.storage.write.DurableQuorum;
@@ -85,6 +85,7 @@ public final class SegmentStore {
     private final Scheduler scheduler;
     private final ClusterClock clock;
     private final DiskWatch disk;
+    private final ProducerMemory producerMemory = new ProducerMemory();
 
     private volatile Consumer<StoredSegment> whenDamaged = segment -> {};
 
@@ -194,7 +195,9 @@ public final class SegmentStore {
         var stored = new StoredLog(wal, packed);
         SegmentLog log = entries.apply(stored);
         this.cursors = new CursorLogs(wal, workers);
-        this.replicas = new ReplicaStore(wal, log, packed, damage, workers, cursors, damaged);
+        this.replicas =
+                new ReplicaStore(
+                        wal, log, packed, damage, workers, cursors, producerMemory, damaged);
 
         this.writers =
                 new SegmentWriters(
@@ -224,7 +227,7 @@ public final class SegmentStore {
                 segment,
                 streamOf(segment),
                 epoch,
-                new ProducerTable(),
+                producerMemory,
                 wal,
                 gate,
                 quorum,
@@ -249,6 +252,10 @@ public final class SegmentStore {
         writers.abandon(topic -> true).join();
         packed.close();
         wal.close();
+    }
+
+    public ProducerMemory producerMemory() {
+        return producerMemory;
     }
 
     /** The segments that this node leads. */

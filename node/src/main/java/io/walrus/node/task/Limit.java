@@ -14,6 +14,9 @@ public enum Limit {
     WAITING_READS(
             "the places at which readers wait for entries", "spread the readers over more nodes"),
     WAITING_TAKES("the workers that wait for entries", "spread the workers over more nodes"),
+    PRODUCER_MEMORY(
+            "the memory for deduplication",
+            "reuse producers, wait until idle ones expire, or give the nodes a larger heap"),
     GROUP_MEMORY(
             "the memory for the unfinished entries of groups",
             "let the workers acknowledge some, or give the node a larger heap"),

@@ -177,8 +177,7 @@ public final class DataPlaneWiring {
         var reads = new SegmentReader(self, metadata, store, peers);
         var participants = new Participants(metadata, this::transactions, scheduler);
         var appends =
-                new AppendRouter(
-                        self, metadata, store, peers, waiters, reads, participants, clockNanos);
+                new AppendRouter(self, metadata, store, peers, waiters, participants, clockNanos);
         this.partitionTransactions = appends.transactions();
         var changes = new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler);
         this.router =
@@ -215,6 +214,7 @@ public final class DataPlaneWiring {
         var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, store.writers());
         this.coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
         coordinators.reportTo(limits);
+        limits.watch(Limit.PRODUCER_MEMORY, store.producerMemory()::usedRatio);
         limits.watch(Limit.TOPICS, changes::usedRatio);
         this.transactions =
                 new Transactions(

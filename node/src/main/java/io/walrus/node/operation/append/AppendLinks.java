@@ -2,9 +2,6 @@ package io.walrus.node.operation.append;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.metadata.TransactionCheckpoint.Open;
-import io.walrus.node.operation.read.PeerQuestion;
-import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.routing.peer.ForwardedAppend;
 import io.walrus.node.routing.peer.Lane;
 import io.walrus.node.routing.peer.PeerLinks;
@@ -15,13 +12,9 @@ import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /** The requests that the append path sends to other nodes. */
@@ -110,32 +103,5 @@ final class AppendLinks {
                 first.isNone() ? 0 : first.sequence(),
                 transaction,
                 Buffer.buffer(batch.remaining()).setBytes(0, batch.slice()));
-    }
-
-    /** Asks a replica for the producers in a sealed segment. */
-    static CompletionStage<byte[]> producers(
-            PeerLinks peers, NodeMetadata node, StoredSegment segment) {
-        var request = new RecordCommand.Producers(segment.topic().name(), segment.number());
-        return peers.askBriefly(node, new PinnedCommand(segment.topic().id(), 0, request))
-                .thenApply(reply -> producersIn(reply, segment));
-    }
-
-    private static byte[] producersIn(Reply reply, StoredSegment segment) {
-        if (reply instanceof Reply.OkPayload producers) {
-            return producers.payload().getBytes();
-        }
-        throw ProducerHandovers.unanswered(
-                segment,
-                reply instanceof Reply.Err err ? err.message() : "unexpected reply " + reply);
-    }
-
-    static PeerQuestion<List<Open>> unfinishedIn(StoredSegment segment) {
-        var request = new TransactionCommand.Unfinished(segment.topic().name(), segment.number());
-        return new PeerQuestion<>(request, AppendLinks::openIn, open -> true);
-    }
-
-    private static List<Open> openIn(Reply reply) {
-        return List.of(
-                TransactionJson.decode(Buffer.buffer(((Reply.Json) reply).text()), Open[].class));
     }
 }

@@ -11,7 +11,6 @@ import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.operation.wait.Waiters;
@@ -65,7 +64,8 @@ public final class AppendRouter {
     private final Waiters waiters;
     private final LongSupplier clockNanos;
     private final Upgrades.Demand recordsLevel;
-    private final ProducerHandovers handovers;
+    private final Handovers handovers;
+    private final ProducerLimits producerLimits;
     private final AppendQueues<String> fromClients;
     private final AppendQueues<String> fromNodes;
     private final AppendQueues<String> forOneSegment;
@@ -85,7 +85,6 @@ public final class AppendRouter {
             SegmentStore store,
             PeerLinks peers,
             Waiters waiters,
-            SegmentReader reads,
             Participants participants,
             LongSupplier clockNanos) {
         this.waiters = waiters;
@@ -100,18 +99,19 @@ public final class AppendRouter {
                         FeatureLevel.RECORDS,
                         clockNanos,
                         () -> waiters.signalAll(Waiters.Event.LEADER));
+        var summaries = new SummaryLinks(self.nodeId(), metadata, store, peers);
         this.handovers =
-                new ProducerHandovers(
-                        self.nodeId(),
+                new Handovers(
                         metadata,
                         store,
-                        peers,
+                        summaries,
                         recordsLevel,
                         clockNanos,
                         topic -> {
                             ticker.request();
                             flush(topic);
                         });
+        this.producerLimits = new ProducerLimits(self, metadata, store, handovers);
         Function<String, AppendQueue> newQueue =
                 topic -> new AppendQueue(topic, new TopicRouting(topic), waiters, clockNanos);
         this.fromClients = new AppendQueues<>(newQueue);
@@ -124,7 +124,8 @@ public final class AppendRouter {
                         self,
                         metadata,
                         store,
-                        reads,
+                        handovers,
+                        summaries,
                         participants,
                         (topic, marker, listener) ->
                                 submit(
@@ -228,10 +229,11 @@ public final class AppendRouter {
         waiters.signal(Waiters.Event.LEADER, topic);
     }
 
-    /** Hands over transactions, and forgets the queues of deleted topics. */
+    /** Hands over transactions, expires producers, and forgets the queues of deleted topics. */
     public void onChange(ViewChange change) {
         keyless.onChange(change);
         transactions.onChange(change);
+        producerLimits.onChange(change);
         if (change.topics().isPresent()) {
             change.topics().get().forEach(this::forgetIfOver);
         } else {
@@ -335,7 +337,8 @@ public final class AppendRouter {
         }
 
         private Admission admitNumbered(StoredSegment segment, AppendRequest request) {
-            Admission numbering = handovers.admit(segment, request);
+            Admission numbering =
+                    producerLimits.admit(segment, request, handovers.admit(segment, request));
             return request.transaction() instanceof InTransaction.Sent sent
                     ? enlistment.admit(segment, sent, numbering)
                     : numbering;

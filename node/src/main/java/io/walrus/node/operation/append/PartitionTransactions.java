@@ -7,7 +7,6 @@ import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TransactionCheckpoint.Open;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.operation.transaction.participant.Enlistments;
 import io.walrus.node.operation.transaction.participant.Participants;
@@ -36,7 +35,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -66,7 +64,8 @@ public final class PartitionTransactions implements Participants.Kind {
     private final MetadataService metadata;
     private final SegmentStore store;
     private final Participants participants;
-    private final TransactionHandovers handovers;
+    private final Handovers handovers;
+    private final SummaryLinks summaries;
     private final Appends appends;
     private final Map<String, Led> led = new ConcurrentHashMap<>();
     private final Set<String> failedHandovers = ConcurrentHashMap.newKeySet();
@@ -76,7 +75,8 @@ public final class PartitionTransactions implements Participants.Kind {
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
-            SegmentReader reads,
+            Handovers handovers,
+            SummaryLinks summaries,
             Participants participants,
             Appends appends) {
         this.self = self;
@@ -84,7 +84,8 @@ public final class PartitionTransactions implements Participants.Kind {
         this.store = store;
         this.participants = participants;
         this.appends = appends;
-        this.handovers = new TransactionHandovers(metadata, store, reads);
+        this.handovers = handovers;
+        this.summaries = summaries;
     }
 
     /** Returns the producer's transaction, if the segment may store its records at once. */
@@ -216,13 +217,11 @@ public final class PartitionTransactions implements Participants.Kind {
 
     /** Answers another node's TXOPEN, which may know of the seal before this one. */
     public CompletionStage<List<Open>> unfinishedIn(TopicMetadata topic, int number) {
-        if (number < topic.lastSegment().number()) {
-            return handovers.unfinishedIn(topic, number, true);
-        }
-        Supplier<TopicMetadata> latest =
-                () -> StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic);
-        return metadata.catchUp()
-                .thenCompose(isCurrent -> handovers.unfinishedIn(latest.get(), number, true));
+        StoredSegment segment = StoredSegment.of(topic, number);
+        return number < topic.lastSegment().number()
+                ? summaries.unfinishedIn(segment, true)
+                : metadata.catchUp()
+                        .thenCompose(isCurrent -> summaries.unfinishedIn(segment, true));
     }
 
     void onChange(ViewChange change) {
@@ -267,11 +266,11 @@ public final class PartitionTransactions implements Participants.Kind {
     /** Completes with a view of the topic in which the checkpoint covers all earlier segments. */
     private CompletionStage<TopicMetadata> afterHandover(StoredSegment segment) {
         return CompletableFuture.completedStage(segment)
-                .thenCompose(same -> handovers.run(requireLed(segment)))
+                .thenCompose(same -> handovers.carryTransactions(requireLed(segment)))
                 .thenApply(
                         done ->
                                 topicLedIn(segment)
-                                        .filter(TransactionHandovers::isDone)
+                                        .filter(Handovers::hasCarriedTransactions)
                                         .orElseThrow(() -> notLeader(segment)));
     }
 

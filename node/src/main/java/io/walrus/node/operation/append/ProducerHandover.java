@@ -1,21 +1,30 @@
 package io.walrus.node.operation.append;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.Loss;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.PatchProducers;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.producer.IndexedHistory;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.producer.ProducerHistoryFormat;
+import io.walrus.node.storage.producer.ProducerTable;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.FailureLog;
 import io.walrus.protocol.ErrorCode;
+import java.util.Arrays;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -32,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * the segment cannot be read for now, the checkpoint lists it as unread, and this leader and its
  * successors keep trying.
  *
- * <p>Thread-safe. One round runs at a time, and only that round uses the fields that are not final
- * or volatile.
+ * <p>Thread-safe. One round runs at a time, and only that round uses the fields that are neither
+ * volatile nor immutable.
  *
  * <p>The first idempotent append to a segment waits for one Raft write, which records the earlier
  * producers. After a failover, it also waits until the interrupted segment is sealed, and after a
@@ -50,10 +59,13 @@ final class ProducerHandover {
     /** The node around a handover. */
     interface Node {
         /** Asks the holders of a sealed segment for its producers. */
-        CompletionStage<ProducerHistory> producersOf(StoredSegment segment, SegmentMetadata known);
+        CompletionStage<ProducerHistory> producersOf(StoredSegment segment);
 
         /** Retries the appends that wait for a handover. */
         void ready(ProducerHandover handover);
+
+        /** The space in a checkpoint for the runs beyond each producer's last five. */
+        long extraBytesMax();
 
         ClusterClock clock();
 
@@ -69,10 +81,21 @@ final class ProducerHandover {
     private final Admission later = new Admission.Later(this::proceed);
     private final AtomicBoolean isRunning = new AtomicBoolean();
 
-    private volatile Admission.@Nullable Granted granted;
+    private volatile @Nullable IndexedHistory granted;
 
     private boolean hasBegun;
+
+    /** The checkpoint from which this handover began, until appends are admitted. */
+    private Optional<ProducerCheckpoint> base = Optional.empty();
+
+    /** It has no producers, because many handovers may be waiting after a failover. */
     private ProducerHistory history = ProducerHistory.NONE;
+
+    /** The producers of the segments that were read since the last commit. */
+    private final Map<Integer, ProducerHistory> added = new TreeMap<>();
+
+    /** Set by {@link #shrink}: the producers of the open segment. */
+    private @Nullable ProducerTable active;
 
     /** The last segment that the checkpoint covered when this handover began. */
     private int covered;
@@ -102,23 +125,28 @@ final class ProducerHandover {
     /**
      * @param needsAll whether the append must fail while a segment is unread
      */
-    Admission admit(boolean needsAll) {
-        Admission.Granted ready = granted;
+    Admission admit(long producer, boolean needsAll) {
+        IndexedHistory ready = granted;
         if (ready == null) {
             return later;
         }
-        return needsAll && !ready.earlier().unread().isEmpty()
+        return needsAll && !ready.head().unread().isEmpty()
                 ? Admission.refused(
                         ErrorCode.NO_LEADER,
                         "segment %d of %s may already have these records, and cannot be read at the moment; nothing was stored, try again when its nodes are up or the segment has been given up"
-                                .formatted(ready.earlier().unread().get(0), segment.topic().name()))
-                : ready;
+                                .formatted(ready.head().unread().get(0), segment.topic().name()))
+                : new Admission.Granted(ready.about(producer));
+    }
+
+    long memoryBytes() {
+        IndexedHistory ready = granted;
+        return ready == null ? 0 : ready.memoryBytes();
     }
 
     /** Whether appends are admitted, but segments remain to be read. */
     boolean isIncomplete() {
-        Admission.Granted ready = granted;
-        return usesCheckpoints && ready != null && !ready.earlier().unread().isEmpty();
+        IndexedHistory ready = granted;
+        return usesCheckpoints && ready != null && !ready.head().unread().isEmpty();
     }
 
     /** The topic, as long as the segment is open. */
@@ -148,6 +176,20 @@ final class ProducerHandover {
         }
     }
 
+    /**
+     * Runs a round if that would make the checkpoint smaller or date its producers, even if it
+     * already covers all earlier segments. Requires {@link FeatureLevel#SAFEGUARDS}.
+     *
+     * @param open the table of the open segment, whose producers must not expire
+     */
+    CompletionStage<?> shrink(ProducerCheckpoint checkpoint, ProducerTable open) {
+        active = open;
+        byte[] stored = checkpoint.bytes();
+        return Arrays.equals(stored, encodeCurrent(ProducerHistoryFormat.decode(stored)))
+                ? DONE
+                : round();
+    }
+
     /** Returns whether appends are now admitted. Rounds must not overlap. */
     CompletionStage<Boolean> round() {
         Optional<TopicMetadata> topic = topicIn(metadata.view());
@@ -172,13 +214,14 @@ final class ProducerHandover {
     }
 
     private void begin(TopicMetadata topic) {
-        Optional<ProducerCheckpoint> checkpoint = topic.producers();
-        covered = checkpoint.map(ProducerCheckpoint::segment).orElse(0);
-        history = ProducerHistory.checkpointOf(topic);
+        base = topic.producers();
+        added.clear();
+        covered = base.map(ProducerCheckpoint::segment).orElse(0);
+        history = ProducerHistory.headOf(topic);
         if (usesCheckpoints && covered + 1 < segment.number()) {
             history = history.withUnread(covered + 1);
         }
-        if (checkpoint.isEmpty()) {
+        if (base.isEmpty()) {
             // Any segment may have numbered entries from before the cluster had checkpoints.
             int previous = segment.number() - 1;
             while (topic.segment(previous).filter(SegmentMetadata::isSealedEmpty).isPresent()) {
@@ -193,7 +236,7 @@ final class ProducerHandover {
     private static boolean isOnlyInCheckpoint(TopicMetadata topic, int number) {
         return (topic.isSuperseded(number, 0) || topic.isRemoved(number))
                 && number <= topic.producers().map(ProducerCheckpoint::segment).orElse(0)
-                && !ProducerHistory.checkpointOf(topic).unread().contains(number);
+                && !ProducerHistory.headOf(topic).unread().contains(number);
     }
 
     /** Adds the producers of an earlier segment if that is possible now. Never fails. */
@@ -212,13 +255,11 @@ final class ProducerHandover {
         if (known.get().state() != SegmentState.SEALED || known.get().isMissing(view)) {
             return DONE;
         }
-        CompletionStage<ProducerHistory> found =
-                known.get().isSealedEmpty()
-                        ? CompletableFuture.completedStage(ProducerHistory.NONE)
-                        : node.producersOf(earlier, known.get());
-        return found.thenAccept(
+        return node.producersOf(earlier)
+                .thenAccept(
                         producers -> {
-                            history = history.with(earlier.number(), producers, seenMillis());
+                            added.put(earlier.number(), producers);
+                            history = history.with(earlier.number(), ProducerHistory.NONE, 0);
                             if (known.get().loss() == Loss.TAIL) {
                                 history = history.withLost(earlier.number());
                             }
@@ -230,10 +271,6 @@ final class ProducerHandover {
                             }
                             return null;
                         });
-    }
-
-    private long seenMillis() {
-        return node.clock().isConfirmed() ? node.clock().latestMillis() : ProducerHistory.UNDATED;
     }
 
     /**
@@ -253,21 +290,14 @@ final class ProducerHandover {
 
     private CompletionStage<Boolean> commit() {
         int previous = segment.number() - 1;
-        if (!usesCheckpoints || covered == previous) {
-            return CompletableFuture.completedStage(admitWith(history));
+        ProducerHistory all = takeAll();
+        if (!usesCheckpoints || (covered == previous && active == null)) {
+            return CompletableFuture.completedStage(admitWith(ProducerHistoryFormat.encode(all)));
         }
-        // A node that has just started with a wrong clock would forget every producer.
-        ClusterClock clock = node.clock();
-        byte[] bytes =
-                ProducerHistoryFormat.encode(
-                        clock.isConfirmed()
-                                ? history.withoutExpired(clock.earliestMillis())
-                                : history);
-        return metadata.propose(
-                        new PartitionCommand.CheckpointProducers(
-                                segment.topic().name(),
-                                segment.topic().id(),
-                                ProducerCheckpoint.of(previous, bytes)))
+        byte[] bytes = encodeCurrent(all);
+        // If the proposal fails, the checkpoint may have changed.
+        hasBegun = false;
+        return metadata.propose(commandFor(ProducerCheckpoint.of(previous, bytes)))
                 .thenApply(
                         outcome -> {
                             if (!outcome.isApplied()) {
@@ -277,14 +307,58 @@ final class ProducerHandover {
                                 return false;
                             }
                             covered = previous;
-                            return admitWith(ProducerHistoryFormat.decode(bytes));
+                            hasBegun = true;
+                            return admitWith(bytes);
                         });
     }
 
-    private boolean admitWith(ProducerHistory earlier) {
-        history = earlier;
-        granted = new Admission.Granted(earlier);
-        if (earlier.unread().isEmpty()) {
+    /** Joins the producers that were known with those that have been read. */
+    private ProducerHistory takeAll() {
+        ProducerHistory known =
+                base.map(stored -> ProducerHistoryFormat.decode(stored.bytes()))
+                        .or(() -> Optional.ofNullable(granted).map(IndexedHistory::whole))
+                        .orElse(ProducerHistory.NONE);
+        ProducerHistory all = history.withOnly(known.producers());
+        for (Map.Entry<Integer, ProducerHistory> one : added.entrySet()) {
+            all = all.with(one.getKey(), one.getValue(), ProducerHistory.UNDATED);
+        }
+        added.clear();
+        return all;
+    }
+
+    /**
+     * Producers are dated by the latest plausible time and expire by the earliest, so a wrong clock
+     * cannot make any node forget them. A node that has just started does neither.
+     */
+    private byte[] encodeCurrent(ProducerHistory all) {
+        ClusterClock clock = node.clock();
+        ProducerHistory current =
+                clock.isConfirmed()
+                        ? all.datedAt(clock.latestMillis())
+                                .withoutExpired(clock.earliestMillis(), this::isActive)
+                        : all;
+        return ProducerHistoryFormat.encode(current, node.extraBytesMax());
+    }
+
+    private boolean isActive(long producer) {
+        return active != null && active.knows(producer);
+    }
+
+    private MetadataCommand commandFor(ProducerCheckpoint next) {
+        StoredTopic topic = segment.topic();
+        return base.isPresent()
+                        && base.get().segment() <= next.segment()
+                        && metadata.view().featureLevel() >= FeatureLevel.SAFEGUARDS
+                ? PatchProducers.between(topic.name(), topic.id(), base.get(), next)
+                : new PartitionCommand.CheckpointProducers(topic.name(), topic.id(), next);
+    }
+
+    private boolean admitWith(byte[] bytes) {
+        var earlier = new IndexedHistory(bytes);
+        base = Optional.empty();
+        history = earlier.head();
+        granted = earlier;
+        if (history.unread().isEmpty()) {
             failures.succeeded();
         }
         return true;

@@ -44,6 +44,11 @@ public final class ProducerScan {
         }
     }
 
+    /** The memory of its table. */
+    long memoryBytes() {
+        return table.essentialBytes() + table.reclaimableBytes();
+    }
+
     /** Hands over what it has seen of a segment that is now sealed. */
     synchronized void reportTo(SealedProducers sealed, StoredSegment segment) {
         sealed.remember(segment, end, table());

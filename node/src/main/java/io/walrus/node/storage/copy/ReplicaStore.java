@@ -15,6 +15,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.StoredLog;
+import io.walrus.node.storage.producer.ProducerMemory;
 import io.walrus.node.task.SharedRounds;
 import io.walrus.wal.Entry;
 import io.walrus.wal.Wal;
@@ -23,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -47,6 +49,7 @@ public final class ReplicaStore {
     private final SealedProducers producers;
     private final SharedSeals seals;
     private final BatchSavings savings;
+    private final ProducerMemory producerMemory;
     private final Consumer<StoredSegment> whenDamaged;
     private final Map<StoredSegment, ReplicaWriter> writers = new ConcurrentHashMap<>();
     private final SharedRounds<Void> syncs = new SharedRounds<>(this::syncNow);
@@ -67,8 +70,10 @@ public final class ReplicaStore {
             DamageRecord damage,
             Executor workers,
             CursorLogs cursors,
+            ProducerMemory producerMemory,
             Consumer<StoredSegment> whenDamaged) {
         this.cursors = cursors;
+        this.producerMemory = producerMemory;
         this.damage = damage;
         this.packed = packed;
         this.whenDamaged = whenDamaged;
@@ -105,7 +110,14 @@ public final class ReplicaStore {
     private ReplicaWriter writer(StoredSegment segment) {
         return writers.computeIfAbsent(
                 segment,
-                one -> new ReplicaWriter(one, wal, savings, workers, sealedEmpty.contains(one)));
+                one ->
+                        new ReplicaWriter(
+                                one,
+                                wal,
+                                savings,
+                                producerMemory,
+                                workers,
+                                sealedEmpty.contains(one)));
     }
 
     /**
@@ -310,7 +322,7 @@ public final class ReplicaStore {
     public CompletionStage<Void> seal(StoredSegment segment, long count) {
         if (count == 0 && !isHeld(segment) && !damage.isDamaged(segment)) {
             sealedEmpty.add(segment);
-            writers.remove(segment);
+            removeWriter(segment);
             return CompletableFuture.completedStage(null);
         }
         long found = count(segment);
@@ -345,10 +357,7 @@ public final class ReplicaStore {
         if (damage.isBeingReplaced(segment)) {
             damage.forget(segment);
         }
-        ReplicaWriter writer = writers.remove(segment);
-        if (writer != null) {
-            writer.producers().reportTo(producers, segment);
-        }
+        removeWriter(segment).ifPresent(scan -> scan.reportTo(producers, segment));
     }
 
     /** Removes this generation of a segment from this node, in both forms. */
@@ -358,7 +367,7 @@ public final class ReplicaStore {
 
     /** Like {@link #drop}, but blocks. */
     public void dropNow(StoredSegment segment) {
-        writers.remove(segment);
+        removeWriter(segment);
         sealedEmpty.remove(segment);
         packed.delete(segment);
         savings.forget(segment);
@@ -369,7 +378,15 @@ public final class ReplicaStore {
         damage.forget(topic);
         savings.forget(topic);
         sealedEmpty.removeIf(segment -> segment.topic().equals(topic));
-        writers.keySet().removeIf(segment -> segment.topic().equals(topic));
+        writers.keySet().stream()
+                .filter(segment -> segment.topic().equals(topic))
+                .forEach(this::removeWriter);
+    }
+
+    /** Returns the producers that the writer knew. */
+    private Optional<ProducerScan> removeWriter(StoredSegment segment) {
+        return Optional.ofNullable(writers.remove(segment))
+                .flatMap(ReplicaWriter::releaseProducers);
     }
 
     private <T> CompletionStage<T> onWorker(Supplier<T> work) {

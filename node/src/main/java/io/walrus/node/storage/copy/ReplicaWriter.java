@@ -5,6 +5,7 @@ import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.ProducerMemory;
 import io.walrus.node.storage.producer.QueuedAppend;
 import io.walrus.wal.Entry;
 import io.walrus.wal.Wal;
@@ -12,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,6 +21,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the entries of a segment that another node leads or has, in order and without a gap.
@@ -40,8 +43,13 @@ final class ReplicaWriter {
     private final Queue<Runnable> queue = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean draining = new AtomicBoolean();
 
-    /** Kept up to date, so that this node can take over the topic without reading the segment. */
-    private final ProducerScan producers = new ProducerScan();
+    /**
+     * Kept up to date, so that this node can take over the topic without reading the segment. Null
+     * once it has been dropped.
+     */
+    private volatile @Nullable ProducerScan producers = new ProducerScan();
+
+    private final ProducerMemory.Account memory;
 
     /** The rest is used by the thread that drains the queue. */
     private boolean isFenced;
@@ -56,6 +64,7 @@ final class ReplicaWriter {
             StoredSegment segment,
             Wal wal,
             BatchSavings savings,
+            ProducerMemory budget,
             Executor workers,
             boolean isFenced) {
         this.isFenced = isFenced;
@@ -64,6 +73,7 @@ final class ReplicaWriter {
         this.stream = SegmentStreams.streamOf(segment);
         this.wal = wal;
         this.workers = workers;
+        this.memory = budget.newFollowerAccount(() -> producers = null);
     }
 
     /**
@@ -178,9 +188,14 @@ final class ReplicaWriter {
                                         }));
     }
 
-    /** The producers of the entries that this writer has stored. */
-    ProducerScan producers() {
-        return producers;
+    /**
+     * Stops tracking producers, and returns those of the stored entries unless they were dropped.
+     */
+    Optional<ProducerScan> releaseProducers() {
+        Optional<ProducerScan> known = Optional.ofNullable(producers);
+        producers = null;
+        memory.close();
+        return known;
     }
 
     /**
@@ -259,7 +274,11 @@ final class ReplicaWriter {
     private CompletionStage<Long> appended(
             List<ByteBuffer> entries, CompletionStage<Long> firstOffset) {
         int count = entries.size();
-        producers.addAll(next, entries);
+        ProducerScan scan = producers;
+        if (scan != null) {
+            scan.addAll(next, entries);
+            memory.resize(0, scan.memoryBytes());
+        }
         savings.written(segment, next, entries);
         next += count;
         lastWrite = firstOffset.thenApply(first -> first + count);

@@ -15,6 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +43,7 @@ public record ProducerHistory(
     static final int RUNS_MIN = 5;
 
     /** Kafka's default for {@code producer.id.expiration.ms}. */
-    static final long EXPIRY_MILLIS = TimeUnit.DAYS.toMillis(1);
+    public static final long EXPIRY_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     static final int UNREAD_MAX = 64;
 
@@ -146,9 +148,19 @@ public record ProducerHistory(
 
     /** Returns what a topic's checkpoint remembers, or what is known before its first one. */
     public static ProducerHistory checkpointOf(TopicMetadata topic) {
+        return decoded(topic, ProducerHistoryFormat::decode);
+    }
+
+    /** Likewise, without the producers, which is much faster. */
+    public static ProducerHistory headOf(TopicMetadata topic) {
+        return decoded(topic, ProducerHistoryFormat::decodeHead);
+    }
+
+    private static ProducerHistory decoded(
+            TopicMetadata topic, Function<byte[], ProducerHistory> decoder) {
         return topic.producers()
                 .map(ProducerCheckpoint::bytes)
-                .map(ProducerHistoryFormat::decode)
+                .map(decoder)
                 .or(
                         () ->
                                 topic.segmentAfterRestore()
@@ -158,7 +170,7 @@ public record ProducerHistory(
 
     /** Returns the first segment whose producers a topic's checkpoint has yet to take over. */
     public static int firstLackingIn(TopicMetadata topic) {
-        return checkpointOf(topic).unread.stream()
+        return headOf(topic).unread.stream()
                 .filter(number -> topic.segment(number).filter(one -> !one.isGivenUp()).isPresent())
                 .findFirst()
                 .orElse(topic.producers().map(ProducerCheckpoint::segment).orElse(0) + 1);
@@ -237,6 +249,11 @@ public record ProducerHistory(
         return withLost(segment);
     }
 
+    /** Replaces the producers. */
+    public ProducerHistory withOnly(Map<Long, Producer> others) {
+        return new ProducerHistory(others, hasForgotten, lostSegment, unread);
+    }
+
     /** Adds the producers of one segment. */
     public ProducerHistory with(int segment, ProducerHistory ofSegment, long nowMillis) {
         var merged = new HashMap<>(producers);
@@ -252,16 +269,30 @@ public record ProducerHistory(
         return ofSegment.hasForgotten ? next.withLost(segment) : next;
     }
 
-    /** Forgets the producers that have been idle for a day, and dates those that are undated. */
-    public ProducerHistory withoutExpired(long nowMillis) {
+    /** Dates the producers that are undated. */
+    public ProducerHistory datedAt(long nowMillis) {
         var kept = new HashMap<>(producers);
         kept.replaceAll(
                 (id, known) ->
                         known.seenMillis() == UNDATED
                                 ? new Producer(nowMillis, known.forgottenEnd(), known.runs())
                                 : known);
+        return withOnly(kept);
+    }
+
+    /**
+     * Forgets the producers that have been idle for a day.
+     *
+     * @param isActive whether a producer has entries in a segment that this history does not cover
+     */
+    public ProducerHistory withoutExpired(long nowMillis, LongPredicate isActive) {
+        var kept = new HashMap<>(producers);
         boolean forgets =
-                kept.values().removeIf(known -> nowMillis - known.seenMillis() > EXPIRY_MILLIS);
+                kept.entrySet()
+                        .removeIf(
+                                one ->
+                                        one.getValue().seenMillis() < nowMillis - EXPIRY_MILLIS
+                                                && !isActive.test(one.getKey()));
         return new ProducerHistory(kept, hasForgotten || forgets, lostSegment, unread);
     }
 

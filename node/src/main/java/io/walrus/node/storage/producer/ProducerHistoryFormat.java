@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The encoding of a {@link ProducerHistory}, in a topic's producer checkpoint and in the reply to
@@ -50,6 +51,11 @@ public final class ProducerHistoryFormat {
      * that have been idle the longest.
      */
     public static byte[] encode(ProducerHistory history) {
+        return encode(history, EXTRA_BYTES_MAX);
+    }
+
+    /** Likewise, with at most this space for the runs beyond each producer's last five. */
+    public static byte[] encode(ProducerHistory history, long extraBytesMax) {
         List<Map.Entry<Long, Producer>> all =
                 history.producers().entrySet().stream().sorted(NEWEST_FIRST).toList();
         int free = ProducerCheckpoint.BYTES_MAX - HEAD_BYTES_MAX;
@@ -70,7 +76,7 @@ public final class ProducerHistoryFormat {
                 history.lostSegment(),
                 history.unread().size());
         history.unread().forEach(segment -> write(out, segment));
-        int extra = Math.min(free, EXTRA_BYTES_MAX);
+        int extra = (int) Math.min(Math.min(free, EXTRA_BYTES_MAX), extraBytesMax);
         for (Map.Entry<Long, Producer> one : all.subList(0, kept)) {
             extra -= writeWithin(out, one.getKey(), one.getValue(), extra);
         }
@@ -117,6 +123,36 @@ public final class ProducerHistoryFormat {
      */
     public static ProducerHistory decode(byte[] bytes) {
         var in = new VarBytes.Reader(Buffer.buffer(bytes));
+        ProducerHistory head = head(in);
+        var producers = new HashMap<Long, Producer>();
+        while (!in.isAtEnd()) {
+            producers.put(number(in), producer(in));
+        }
+        return head.withOnly(producers);
+    }
+
+    /** Decodes everything but the producers. */
+    static ProducerHistory decodeHead(byte[] bytes) {
+        return head(new VarBytes.Reader(Buffer.buffer(bytes)));
+    }
+
+    /** Returns the position of each producer for {@link #producerAt}, in the order of their ids. */
+    static Map<Long, Integer> index(byte[] bytes) {
+        var in = new VarBytes.Reader(Buffer.buffer(bytes));
+        head(in);
+        var positions = new TreeMap<Long, Integer>();
+        while (!in.isAtEnd()) {
+            positions.put(number(in), in.position());
+            producer(in);
+        }
+        return positions;
+    }
+
+    static Producer producerAt(Buffer bytes, int position) {
+        return producer(new VarBytes.Reader(bytes.slice(position, bytes.length())));
+    }
+
+    private static ProducerHistory head(VarBytes.Reader in) {
         long version = number(in);
         if (version != VERSION) {
             throw malformed("expected version " + VERSION + ", found " + version);
@@ -127,11 +163,7 @@ public final class ProducerHistoryFormat {
         for (int left = integer(in); left > 0; left--) {
             unread.add(integer(in));
         }
-        var producers = new HashMap<Long, Producer>();
-        while (!in.isAtEnd()) {
-            producers.put(number(in), producer(in));
-        }
-        return new ProducerHistory(producers, hasForgotten, lostSegment, unread);
+        return new ProducerHistory(Map.of(), hasForgotten, lostSegment, unread);
     }
 
     private static Producer producer(VarBytes.Reader in) {

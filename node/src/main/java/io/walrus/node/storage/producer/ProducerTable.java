@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
@@ -34,6 +33,14 @@ public final class ProducerTable {
 
     /** More than a client has in flight on one connection. */
     static final int SEQUENCES_MAX = 8_192;
+
+    /** The memory of a run, with the reference to it. */
+    static final long RUN_BYTES = 40;
+
+    /** One run more than a producer needs, because the log may still refuse the last one. */
+    private static final int RUNS_KEPT = ProducerHistory.RUNS_MIN + 1;
+
+    private static final long LINE_BYTES = 200 + RUNS_KEPT * RUN_BYTES;
 
     private static final long NOT_YET = -1;
     private static final long NO_EPOCH = -1;
@@ -84,11 +91,16 @@ public final class ProducerTable {
 
     /** One producer's entries, in the order of their numbers. */
     private static final class Line {
-        private final Deque<Run> runs = new ArrayDeque<>();
+        private final Deque<Run> runs = new ArrayDeque<>(RUNS_KEPT + 1);
         private long next;
         private long forgottenEnd;
         private long undoneStart = Long.MAX_VALUE;
         private boolean isKafka;
+        private long idleSinceMillis = ProducerHistory.UNDATED;
+
+        int extraRuns() {
+            return Math.max(0, runs.size() - RUNS_KEPT);
+        }
 
         Run holding(long sequence) {
             for (Iterator<Run> last = runs.descendingIterator(); last.hasNext(); ) {
@@ -105,8 +117,45 @@ public final class ProducerTable {
 
     private final SegmentTransactions transactions = new SegmentTransactions();
 
+    /** The sum of {@link Line#extraRuns}. */
+    private long extraRuns;
+
     public synchronized boolean isFull() {
         return lines.size() >= PRODUCERS_MAX || transactions.isFull();
+    }
+
+    /** The memory for the last batches of every producer. */
+    public synchronized long essentialBytes() {
+        return LINE_BYTES * lines.size();
+    }
+
+    /** The memory for older batches and for transactions, which a rollover frees. */
+    public synchronized long reclaimableBytes() {
+        return RUN_BYTES * extraRuns + transactions.memoryBytes();
+    }
+
+    /**
+     * Returns the memory of the producers that have been idle for this long. Appends read no clock,
+     * so a producer counts as idle from the first call after its last append.
+     */
+    public synchronized long idleBytes(long nowMillis, long idleMillis) {
+        long bytes = 0;
+        for (Line line : lines.values()) {
+            line.idleSinceMillis = Math.min(line.idleSinceMillis, nowMillis);
+            if (nowMillis - line.idleSinceMillis >= idleMillis) {
+                bytes += LINE_BYTES + RUN_BYTES * line.extraRuns();
+            }
+        }
+        return bytes;
+    }
+
+    public synchronized boolean knows(long producer) {
+        return lines.containsKey(producer);
+    }
+
+    /** Whether this or an earlier segment has entries of any epoch of a Kafka producer. */
+    public boolean knowsAnyEpoch(long producer, ProducerHistory earlier) {
+        return latestEpoch(producer, earlier) != NO_EPOCH;
     }
 
     public SegmentTransactions transactions() {
@@ -118,7 +167,9 @@ public final class ProducerTable {
      * earlier epochs, which are fenced, are forgotten.
      */
     public synchronized void storedIn(long transaction, long producer, long offset, int count) {
-        lines.subMap(ProducerEpoch.firstOf(producer), producer).clear();
+        Map<Long, Line> fenced = lines.subMap(ProducerEpoch.firstOf(producer), producer);
+        fenced.values().forEach(line -> extraRuns -= line.extraRuns());
+        fenced.clear();
         transactions.addRecords(transaction, producer, offset, count);
     }
 
@@ -271,16 +322,18 @@ public final class ProducerTable {
      */
     public synchronized Run begin(ProducerSequence first, int count, boolean keepsBatches) {
         Line line = lines.computeIfAbsent(first.producer(), producer -> new Line());
+        extraRuns -= line.extraRuns();
         joinLast(line);
         var run = new Run(first.sequence(), count);
         line.runs.addLast(run);
         line.next = run.end();
         line.isKafka = first.isKafka();
-        // One run more than a producer needs, because the log may still refuse the last one.
+        line.idleSinceMillis = ProducerHistory.UNDATED;
         while (isOld(line.runs.peekFirst(), line, first, keepsBatches)
-                && line.runs.size() > (keepsBatches ? ProducerHistory.RUNS_MIN + 1 : 1)) {
+                && line.runs.size() > (keepsBatches ? RUNS_KEPT : 1)) {
             line.forgottenEnd = line.runs.pollFirst().end();
         }
+        extraRuns += line.extraRuns();
         return run;
     }
 
@@ -311,7 +364,9 @@ public final class ProducerTable {
         if (line == null) {
             return;
         }
-        line.runs.remove(run);
+        if (line.runs.remove(run) && line.runs.size() >= RUNS_KEPT) {
+            extraRuns--;
+        }
         line.undoneStart = Math.min(line.undoneStart, run.sequence);
         line.next = line.runs.isEmpty() ? line.undoneStart : line.runs.peekLast().end();
     }
@@ -334,31 +389,6 @@ public final class ProducerTable {
                         return line;
                     });
         }
-    }
-
-    /** What it weighs: producers, and rows of their entries. */
-    public synchronized int size() {
-        int size = lines.size();
-        for (Line line : lines.values()) {
-            size += line.runs.size();
-        }
-        return size;
-    }
-
-    /**
-     * Where an entry is, when nothing more comes: empty if it certainly is not there.
-     *
-     * @return empty if this table cannot tell any more
-     */
-    public synchronized Optional<OptionalLong> whereInAll(ProducerSequence mark) {
-        return switch (look(mark)) {
-            case KNOWN ->
-                    Optional.of(offsetOf(mark))
-                            .filter(offset -> offset != NOT_YET)
-                            .map(OptionalLong::of);
-            case FORGOTTEN, EARLIER -> Optional.empty();
-            case NEXT, GAP, OVERTAKEN, FENCED -> Optional.of(OptionalLong.empty());
-        };
     }
 
     /** What the segment has, once its writer has stopped; empty if that is not known for sure. */

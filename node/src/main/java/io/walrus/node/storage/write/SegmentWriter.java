@@ -10,6 +10,7 @@ import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.storage.producer.ProducerMemory;
 import io.walrus.node.storage.producer.ProducerTable;
 import io.walrus.node.storage.producer.QueuedAppend;
 import io.walrus.node.task.ClusterClock;
@@ -70,6 +71,7 @@ public final class SegmentWriter {
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
     private final CompletableFuture<Void> halted = new CompletableFuture<>();
     private volatile boolean stopped;
+    private volatile boolean endsEarly;
     private volatile int writesInFlight;
 
     /** Completes when all outcomes so far were reported, in order; replaced by the drain only. */
@@ -93,14 +95,15 @@ public final class SegmentWriter {
     private final AtomicLong written = new AtomicLong();
 
     private final AtomicLong writtenBytes = new AtomicLong();
-    private final ProducerTable producers;
+    private final ProducerTable producers = new ProducerTable();
+    private final ProducerMemory.Account memory;
     private final WarmTail warmTail = new WarmTail();
 
     public SegmentWriter(
             StoredSegment segment,
             String stream,
             long epoch,
-            ProducerTable producers,
+            ProducerMemory budget,
             Wal wal,
             WriteGate gate,
             DurableQuorum quorum,
@@ -115,7 +118,7 @@ public final class SegmentWriter {
         this.id = segment.id();
         this.epoch = epoch;
         this.stream = stream;
-        this.producers = producers;
+        this.memory = budget.newLeaderAccount(this::endEarly);
         this.wal = wal;
         this.gate = gate;
         this.quorum = quorum;
@@ -157,6 +160,12 @@ public final class SegmentWriter {
     /** What it knows of its producers' entries; complete once the writer has stopped. */
     public ProducerTable producers() {
         return producers;
+    }
+
+    /** Treats the segment as full, so that its rollover frees the table of producers. */
+    public void endEarly() {
+        endsEarly = true;
+        schedule();
     }
 
     public boolean isStopped() {
@@ -234,6 +243,7 @@ public final class SegmentWriter {
     private void drain(boolean mayWait) {
         boolean isDone = true;
         boolean sawStop = false;
+        boolean sawEnd = endsEarly;
         try {
             if (unwritten != null) {
                 write(unwritten, true);
@@ -256,6 +266,7 @@ public final class SegmentWriter {
                 } else {
                     answerNumbered(next);
                 }
+                memory.resize(producers.essentialBytes(), producers.reclaimableBytes());
                 next = mayWait ? queue.poll() : null;
             }
             if (isDone) {
@@ -273,7 +284,7 @@ public final class SegmentWriter {
             return;
         }
         // An append or a stop that came during this drain could not schedule another.
-        if (!queue.isEmpty() || stopped && !sawStop) {
+        if (!queue.isEmpty() || stopped && !sawStop || endsEarly && !sawEnd) {
             schedule();
         }
         reportDrained();
@@ -322,7 +333,8 @@ public final class SegmentWriter {
         long ofTopic = limits.bytesMax();
         return written.get() >= options.segmentEntriesMax()
                 || writtenBytes.get() >= (ofTopic > 0 ? ofTopic : options.segmentBytesMax())
-                || producers.isFull();
+                || producers.isFull()
+                || endsEarly;
     }
 
     /** A gate that throws refuses. */
@@ -577,6 +589,7 @@ public final class SegmentWriter {
             quiet = writesInFlight == 0 && !draining.get() && queue.isEmpty();
         }
         if (quiet) {
+            memory.close();
             drained.complete(null);
         }
     }

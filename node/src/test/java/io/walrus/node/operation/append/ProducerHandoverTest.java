@@ -7,13 +7,15 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.PatchProducers;
+import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentId;
-import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.storage.producer.ProducerHistoryFormat;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.ManualScheduler;
 import java.util.List;
@@ -23,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** A leader looks for earlier producers while another handover saves them for a removal. */
+/** Handovers of producers that race with each other, or run on nodes with wrong clocks. */
 final class ProducerHandoverTest {
 
     private static final String TOPIC = "orders";
@@ -32,11 +34,13 @@ final class ProducerHandoverTest {
     private final FakeMetadata metadata = new FakeMetadata();
 
     private record Replica(
-            CompletionStage<ProducerHistory> answer, ClusterClock clock, long nowNanos)
+            CompletionStage<ProducerHistory> answer,
+            ClusterClock clock,
+            long nowNanos,
+            long extraBytesMax)
             implements ProducerHandover.Node {
         @Override
-        public CompletionStage<ProducerHistory> producersOf(
-                StoredSegment segment, SegmentMetadata known) {
+        public CompletionStage<ProducerHistory> producersOf(StoredSegment segment) {
             return answer;
         }
 
@@ -57,10 +61,55 @@ final class ProducerHandoverTest {
         leader.proceed();
 
         assertThat(ProducerHistory.checkpointOf(topic()).knows(PRODUCER)).isTrue();
-        assertThat(leader.admit(true))
+        assertThat(leader.admit(PRODUCER, true))
                 .isInstanceOfSatisfying(
                         Admission.Granted.class,
                         granted -> assertThat(granted.earlier().knows(PRODUCER)).isTrue());
+    }
+
+    @Test
+    void nodeWithASlowClockDoesNotMakeOthersForgetProducers() {
+        createTwoSegments();
+        var justStarted = new ClusterClock(new ManualScheduler());
+        justStarted.confirmBy(() -> false);
+        var slow = new ClusterClock(new ManualScheduler());
+        long trueMillis = slow.wallMillis() + 2 * ProducerHistory.EXPIRY_MILLIS;
+        slow.record(2, trueMillis, trueMillis, 0);
+        slow.record(3, trueMillis, trueMillis, 0);
+
+        handover(CompletableFuture.completedStage(oneProducer()), justStarted).proceed();
+        rollOver();
+        handover(CompletableFuture.completedStage(ProducerHistory.NONE), slow).proceed();
+
+        assertThat(ProducerHistory.checkpointOf(topic()).producers().values())
+                .extracting(ProducerHistory.Producer::seenMillis)
+                .containsExactly(trueMillis);
+    }
+
+    @Test
+    void handoverBeginsAgainIfItsCheckpointIsPatchedDuringTheRead() {
+        createTwoSegments();
+        apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.SAFEGUARDS));
+        handover(CompletableFuture.completedStage(ProducerHistory.NONE)).proceed();
+        rollOver();
+        var slowRead = new CompletableFuture<ProducerHistory>();
+        ProducerHandover leader = handover(slowRead);
+        leader.proceed();
+
+        var patched =
+                ProducerCheckpoint.of(
+                        1, ProducerHistoryFormat.encode(ProducerHistory.NONE.withLost(1)));
+        apply(
+                PatchProducers.between(
+                        TOPIC, topic().id(), topic().producers().orElseThrow(), patched));
+        slowRead.complete(oneProducer());
+        assertThat(leader.admit(PRODUCER, true)).isInstanceOf(Admission.Later.class);
+        leader.proceed();
+
+        ProducerHistory stored = ProducerHistory.checkpointOf(topic());
+        assertThat(stored.knows(PRODUCER)).isTrue();
+        assertThat(stored.lostSegment()).isEqualTo(1);
+        assertThat(leader.admit(PRODUCER, true)).isEqualTo(new Admission.Granted(stored));
     }
 
     private void createTwoSegments() {
@@ -68,9 +117,13 @@ final class ProducerHandoverTest {
         apply(new MetadataCommand.RegisterNode(new NodeMetadata(1, "h:1", "h", 1, "s1", 1), ""));
         apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY));
         apply(new MetadataCommand.CreateTopic(TOPIC, Placement.single(1)));
+        rollOver();
+    }
+
+    private void rollOver() {
         apply(
                 new MetadataCommand.RollOver(
-                        new SegmentId(TOPIC, 1),
+                        new SegmentId(TOPIC, topic().lastSegment().number()),
                         topic().epoch(),
                         "s1",
                         3,
@@ -85,8 +138,13 @@ final class ProducerHandoverTest {
     }
 
     private ProducerHandover handover(CompletionStage<ProducerHistory> answer) {
-        var replica = new Replica(answer, new ClusterClock(new ManualScheduler()), 0);
-        return new ProducerHandover(StoredSegment.of(topic(), 2), true, metadata, replica);
+        return handover(answer, new ClusterClock(new ManualScheduler()));
+    }
+
+    private ProducerHandover handover(CompletionStage<ProducerHistory> answer, ClusterClock clock) {
+        var replica = new Replica(answer, clock, 0, Long.MAX_VALUE);
+        return new ProducerHandover(
+                StoredSegment.of(topic(), topic().lastSegment().number()), true, metadata, replica);
     }
 
     private void apply(MetadataCommand command) {

@@ -11,6 +11,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.StoredLog;
+import io.walrus.node.storage.producer.ProducerMemory;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.wal.Entry;
 import io.walrus.wal.FsyncPolicy;
@@ -53,7 +54,14 @@ final class ReplicaWriterTest {
                 new PackedSegments(
                         log, workers, scheduler, damage, segment -> {}, PackOptions.DEFAULTS);
         return new ReplicaStore(
-                log, new StoredLog(log, packed), packed, damage, workers, cursors, segment -> {});
+                log,
+                new StoredLog(log, packed),
+                packed,
+                damage,
+                workers,
+                cursors,
+                new ProducerMemory(),
+                segment -> {});
     }
 
     @AfterEach

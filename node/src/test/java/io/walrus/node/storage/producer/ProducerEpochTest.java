@@ -135,7 +135,7 @@ final class ProducerEpochTest {
     void expiredProducerIsUnknown() {
         store(batch(1, 0), 1);
         rollOverIf(true);
-        earlier = earlier.withoutExpired(ProducerHistory.EXPIRY_MILLIS + 1);
+        earlier = earlier.withoutExpired(ProducerHistory.EXPIRY_MILLIS + 1, id -> false);
 
         assertThat(look(oldest(1, 1))).isEqualTo(NEXT);
     }

@@ -124,9 +124,17 @@ class ProducerHistoryTest {
     @Test
     void aProducerExpiresAfterADay() {
         ProducerHistory history = ProducerHistory.NONE.with(1, of(new Run(0, 1, 1, 0)), 1_000);
-        assertThat(look(history.withoutExpired(1_000 + ProducerHistory.EXPIRY_MILLIS), 5))
+        assertThat(
+                        look(
+                                history.withoutExpired(
+                                        1_000 + ProducerHistory.EXPIRY_MILLIS, id -> false),
+                                5))
                 .isEqualTo(ProducerTable.Look.GAP);
-        assertThat(look(history.withoutExpired(1_001 + ProducerHistory.EXPIRY_MILLIS), 5))
+        assertThat(
+                        look(
+                                history.withoutExpired(
+                                        1_001 + ProducerHistory.EXPIRY_MILLIS, id -> false),
+                                5))
                 .isEqualTo(ProducerTable.Look.NEXT);
     }
 
@@ -137,11 +145,15 @@ class ProducerHistoryTest {
                         .with(1, of(new Run(0, 1, 1, 0)), 1_000)
                         .with(2, of(new Run(1, 1, 2, 0)), ProducerHistory.UNDATED);
         long now = 5 * ProducerHistory.EXPIRY_MILLIS;
-        ProducerHistory dated = decode(ProducerHistoryFormat.encode(undated)).withoutExpired(now);
+        ProducerHistory dated = decode(ProducerHistoryFormat.encode(undated)).datedAt(now);
 
-        assertThat(dated.withoutExpired(now + ProducerHistory.EXPIRY_MILLIS).producers())
+        assertThat(
+                        dated.withoutExpired(now + ProducerHistory.EXPIRY_MILLIS, id -> false)
+                                .producers())
                 .hasSize(1);
-        assertThat(dated.withoutExpired(now + ProducerHistory.EXPIRY_MILLIS + 1).producers())
+        assertThat(
+                        dated.withoutExpired(now + ProducerHistory.EXPIRY_MILLIS + 1, id -> false)
+                                .producers())
                 .isEmpty();
     }
 

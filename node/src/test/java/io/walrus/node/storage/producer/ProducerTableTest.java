@@ -104,7 +104,7 @@ class ProducerTableTest {
             table.stored(table.begin(producer.at(batch), 1), 2L * batch);
         }
 
-        assertThat(table.size()).isLessThan(10);
+        assertThat(table.reclaimableBytes()).isZero();
         assertThat(table.offsetOf(producer.at(995))).isEqualTo(1_990);
         assertThat(table.look(producer.at(990))).isEqualTo(FORGOTTEN);
         assertThat(table.history(1)).isPresent();
