@@ -37,6 +37,10 @@ public final class OpenStore implements AutoCloseable {
      * @param workers runs what the store does on workers
      */
     public static OpenStore in(Path dir, Executor workers) {
+        return in(dir, workers, PackOptions.DEFAULTS);
+    }
+
+    public static OpenStore in(Path dir, Executor workers, PackOptions packing) {
         var store =
                 new SegmentStore(
                         new StorageOptions(
@@ -46,7 +50,7 @@ public final class OpenStore implements AutoCloseable {
                                 1 << 20,
                                 1,
                                 Backend.AUTO,
-                                PackOptions.DEFAULTS),
+                                packing),
                         (segment, epoch) -> true,
                         full -> {},
                         StorageObserver.NONE,

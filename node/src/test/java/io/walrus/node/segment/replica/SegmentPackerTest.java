@@ -15,6 +15,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.write.DurableQuorum;
 import io.walrus.node.storage.write.ReplicaFeed;
 import io.walrus.node.task.ManualScheduler;
@@ -69,6 +70,23 @@ final class SegmentPackerTest {
 
             advance(500);
             assertThat(packer.report().segments()).isEqualTo(10);
+        }
+    }
+
+    @Test
+    void nodeThatNeverCompressesStillDescribesItsSegments() {
+        metadata.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.SAFEGUARDS));
+        try (OpenStore open =
+                OpenStore.in(dir, Runnable::run, new PackOptions(0, 2_000, 0, 0.9, true))) {
+            sealSegment(open, "events");
+            StoredSegment segment = open.store().segments().iterator().next();
+            open.store().disk().check().toCompletableFuture().join();
+
+            packer(open).ticker().tick();
+            advance(100);
+
+            assertThat(open.store().packed().descriptions().summary(segment, 1)).isPresent();
+            assertThat(open.store().packed().isPacked(segment)).isFalse();
         }
     }
 
