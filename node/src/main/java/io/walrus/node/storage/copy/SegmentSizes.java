@@ -63,8 +63,9 @@ public final class SegmentSizes {
             // An empty segment may have no stream.
             if (count == 0 && (known.isSealedEmpty() || isLedHere.test(segment, known.epoch()))) {
                 held.put(known.number(), SegmentSize.EMPTY);
-            } else if (segment.generation() > 0 && isWhole(segment, count)) {
-                // Its entries do not show the times of those that compaction has removed.
+            } else if ((known.size().isPresent() || segment.generation() > 0)
+                    && isWhole(segment, count)) {
+                // This needs no read, and includes the times of entries that compaction removed.
                 known.size().ifPresent(size -> held.put(known.number(), size));
             } else {
                 of(segment, count).ifPresent(size -> held.put(known.number(), size));
