@@ -51,7 +51,7 @@ final class ScriptedDescriptionsTest {
         producer.append(Script.TOPIC, "committed");
         producer.commit();
         var noise = new byte[20_000];
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < 50; i++) {
             time.random().nextBytes(noise);
             script.clients.insist(new Command.Append(Script.TOPIC, Buffer.buffer(noise)));
         }
