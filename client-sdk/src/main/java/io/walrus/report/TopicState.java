@@ -13,6 +13,8 @@ import java.util.OptionalLong;
  * @param lastSealedEntryOffset the topic offset after the sealed segments
  * @param openSegmentEntries empty unless the node that answers leads the open segment
  * @param sealedSegments the number of offsets in each sealed segment
+ * @param mergedSegments for each run of old segments that is stored as one, the number of the last
+ *     by that of the first. The other maps still list each of them
  * @param hasMarkers whether the partition has had transactions
  * @param sealingSegments the leader of each segment that is still being sealed
  * @param missingSegments the segments that no member holds, including those that were given up
@@ -36,6 +38,7 @@ public record TopicState(
         OptionalLong openSegmentEntries,
         Map<Integer, Long> sealedSegments,
         @OmitEmpty Map<Integer, Compacted> compactedSegments,
+        @OmitEmpty Map<Integer, Integer> mergedSegments,
         @OmitEmpty boolean hasMarkers,
         Map<Integer, Integer> segmentLeaders,
         Map<Integer, String> segmentStates,

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** The reply to STATE for a person: a line for each segment. */
 final class StateTable {
@@ -113,7 +114,15 @@ final class StateTable {
         String held =
                 rest == null ? state.segmentStates().getOrDefault(segment, known) : "compacted";
         Object entries = segment == state.currentSegment() ? openEntries : sealed;
-        row.add(segment);
+        int last = state.mergedSegments().getOrDefault(segment, segment);
+        if (last > segment) {
+            held = "merged";
+            entries =
+                    IntStream.rangeClosed(segment, last)
+                            .mapToLong(part -> state.sealedSegments().getOrDefault(part, 0L))
+                            .sum();
+        }
+        row.add(last > segment ? segment + "-" + last : segment);
         row.add(state.missingSegments().contains(segment) ? lost : held);
         row.add(state.segmentLeaders().get(segment));
         row.add(rest == null ? entries : rest.records());
@@ -135,15 +144,15 @@ final class StateTable {
         row.add(state.missingReplicas().getOrDefault(segment, 0));
     }
 
-    /**
-     * Every segment that the reply mentions, unless compaction has merged it into an earlier one.
-     */
+    /** Every segment that the reply mentions, unless it was merged into an earlier one. */
     private static TreeSet<Integer> numbers(TopicState state) {
         TreeSet<Integer> numbers = new TreeSet<>(state.segmentLeaders().keySet());
         if (state.compactedSegments().isEmpty()) {
             numbers.addAll(state.sealedSegments().keySet());
             numbers.add(state.currentSegment());
         }
+        state.mergedSegments()
+                .forEach((first, last) -> numbers.subSet(first, false, last, true).clear());
         return numbers;
     }
 }

@@ -1,6 +1,7 @@
 package io.walrus.it.simulation;
 
 import io.walrus.node.segment.compaction.CleanerOptions;
+import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
@@ -44,7 +45,8 @@ record Setup(
                     new CleanerOptions(
                             time.oneOf(List.of(8, 1_000)),
                             time.oneOf(List.of(2_000, 1 << 20)),
-                            1 << 20));
+                            1 << 20,
+                            new OldSegments(2, 1, 500, 1 << 20)));
         }
 
         PackOptions packingOf(int nodeId) {

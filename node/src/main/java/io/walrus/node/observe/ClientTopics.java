@@ -34,7 +34,10 @@ public final class ClientTopics {
      */
     public static long holesIn(TopicMetadata partition) {
         if (partition.segments().stream()
-                .noneMatch(segment -> segment.compacted().isPresent() || segment.isGivenUp())) {
+                .noneMatch(
+                        segment ->
+                                segment.records() < segment.count().orElse(0)
+                                        || segment.isGivenUp())) {
             return 0;
         }
         ReadableEntries sealed = TopicOffsets.readable(partition, unsealed -> 0);

@@ -123,9 +123,8 @@ public final class SegmentOpener implements SegmentDemand {
                 .isPresent()) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "{0} has {1} segments, so its segment.bytes and segment.ms have no effect until retention removes some",
-                    segment.topic().name(),
-                    SegmentLimits.SEGMENTS_MAX);
+                    "{0} has too many segments, so its segment.bytes and segment.ms have no effect until some are merged or removed",
+                    segment.topic().name());
         }
         var quorum = DurableQuorum.of(self.nodeId(), known.replicas(), known.ackQuorum());
         return store.writers()

@@ -5,6 +5,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.backup.BackupPauses;
 import io.walrus.node.operation.backup.BackupReads;
 import io.walrus.node.operation.backup.Restores;
+import io.walrus.node.operation.read.SegmentDumps;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Call;
 import io.walrus.node.storage.format.StoredSegment;
@@ -20,12 +21,14 @@ import java.util.function.Function;
 public final class BackupHandlers implements VerbTable.Feature {
 
     private final BackupReads backups;
+    private final SegmentDumps dumps;
     private final BackupPauses pauses;
     private final Restores restores;
 
     public BackupHandlers(BackupReads backups, BackupPauses pauses, Restores restores) {
 
         this.backups = backups;
+        this.dumps = backups.dumps();
         this.pauses = pauses;
         this.restores = restores;
     }
@@ -133,15 +136,15 @@ public final class BackupHandlers implements VerbTable.Feature {
 
     private CompletionStage<Reply> read(
             StoredSegment segment, BackupCommand.Dump dump, Call<?> call) {
-        Function<BackupReads.Dumped, Reply> encoder =
+        Function<SegmentDumps.Dumped, Reply> encoder =
                 some -> new Reply.Batch(segment.number(), some.nextOffset(), some.entries());
-        return backups.dump(segment, dump.offset(), dump.maxBytes(), call.isForwarded())
+        return dumps.dump(segment, dump.offset(), dump.maxBytes(), call.isForwarded())
                 .thenApply(dumped -> dumped.map(encoder).orElse(Reply.empty()));
     }
 
     private CompletionStage<JsonObject> hash(
             StoredSegment segment, BackupCommand.Digest range, Call<?> call) {
-        return backups.digest(segment, range.offset(), range.count(), call.isForwarded())
+        return dumps.digest(segment, range.offset(), range.count(), call.isForwarded())
                 .thenApply(digest -> JsonObject.of("sha256", digest));
     }
 

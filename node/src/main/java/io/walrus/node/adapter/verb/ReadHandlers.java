@@ -10,6 +10,7 @@ import io.walrus.node.operation.read.EntryForm;
 import io.walrus.node.operation.read.PeerQuestion;
 import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.operation.read.ReadErrors;
+import io.walrus.node.operation.read.SegmentDumps;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.routed.RoutedReads;
 import io.walrus.node.plane.IndexedTimestamp;
@@ -36,7 +37,9 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TimestampCommand;
 import io.walrus.protocol.TransactionCommand;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -46,6 +49,7 @@ public final class ReadHandlers implements VerbTable.Feature {
     private final MetadataService metadata;
     private final SegmentReads stored;
     private final SegmentReader segments;
+    private final SegmentDumps dumps;
     private final RoutedReads reads;
 
     public ReadHandlers(
@@ -56,6 +60,7 @@ public final class ReadHandlers implements VerbTable.Feature {
         this.metadata = metadata;
         this.stored = stored;
         this.segments = segments;
+        this.dumps = new SegmentDumps(metadata, segments, stored);
         this.reads = reads;
     }
 
@@ -305,7 +310,7 @@ public final class ReadHandlers implements VerbTable.Feature {
             return;
         }
         if (topic.isSuperseded(find.segment(), 0)) {
-            call.complete(findInCheckpoint(topic, find));
+            call.completeWith(findInMerged(topic, find));
             return;
         }
         call.inSegment(
@@ -327,6 +332,15 @@ public final class ReadHandlers implements VerbTable.Feature {
                 .ifPresentOrElse(now -> find(now, find, call), () -> call.complete(unsealed(find)));
     }
 
+    private CompletionStage<Reply> findInMerged(TopicMetadata topic, Command.Find find) {
+        if (SegmentDumps.verbatimPart(topic, find.segment()).isEmpty()) {
+            return CompletableFuture.completedStage(findInCheckpoint(topic, find));
+        }
+        var mark = new ProducerSequence(find.producer(), find.sequence());
+        return dumps.search(StoredTopic.of(topic).segment(find.segment()), 0, mark)
+                .thenApply(offset -> found(find, offset));
+    }
+
     /** Compaction may have removed the entry, but it has saved the segment's producers first. */
     private static Reply findInCheckpoint(TopicMetadata topic, Command.Find find) {
         ProducerHistory history = ProducerHistory.checkpointOf(topic);
@@ -340,17 +354,19 @@ public final class ReadHandlers implements VerbTable.Feature {
                 ? Reply.empty()
                 : new Reply.Err(
                         ErrorCode.GONE,
-                        "segment %d of %s was compacted, and the topic no longer remembers whether it had this entry; check the key's latest record before you send it again"
+                        "segment %d of %s was compacted or merged, and the topic no longer remembers whether it had this entry; check the key's latest record before you send it again"
                                 .formatted(find.segment(), topic.name()));
     }
 
     private CompletionStage<Reply> findHere(StoredSegment segment, Command.Find find) {
         return stored.find(segment, new ProducerSequence(find.producer(), find.sequence()))
-                .thenApply(
-                        offset ->
-                                offset.isPresent()
-                                        ? new Reply.Place(find.segment(), offset.getAsLong())
-                                        : Reply.empty());
+                .thenApply(offset -> found(find, offset));
+    }
+
+    private static Reply found(Command.Find find, OptionalLong offset) {
+        return offset.isPresent()
+                ? new Reply.Place(find.segment(), offset.getAsLong())
+                : Reply.empty();
     }
 
     /** An unsealed segment may still get the entry, which only its writer can rule out. */

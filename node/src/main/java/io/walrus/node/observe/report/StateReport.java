@@ -23,6 +23,18 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
 
     /** The name is the one that the client asked for, which may stand for the whole topic. */
     TopicState build(String name, NodeReports.OpenCounts counts, NodeStatus status) {
+        // An operator gives a lost segment up as a whole, so it is listed as it is stored.
+        Predicate<SegmentMetadata> isSplit = one -> one.isMergeOnly() && !one.isLost(view);
+        Map<Integer, Integer> merged =
+                bySegment(isSplit, one -> one.number() + one.parts().size() - 1);
+        return new StateReport(view, topic.unmerged(isSplit)).build(name, counts, status, merged);
+    }
+
+    private TopicState build(
+            String name,
+            NodeReports.OpenCounts counts,
+            NodeStatus status,
+            Map<Integer, Integer> merged) {
         var live = new LiveReplicas(view, status);
         String compaction = TopicSettings.awaitsOptIn(topic.settings()) ? "awaits_opt_in" : "on";
         return new TopicState(
@@ -36,6 +48,7 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
                         .orElse(OptionalLong.empty()),
                 sealedCounts(),
                 bySegment(one -> one.compacted().isPresent(), StateReport::compacted),
+                merged,
                 topic.transactions().isPresent(),
                 topic.segmentLeaders(),
                 bySegment(one -> true, one -> one.state().name().toLowerCase(Locale.ROOT)),

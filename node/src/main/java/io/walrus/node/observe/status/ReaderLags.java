@@ -152,7 +152,7 @@ public final class ReaderLags {
     private CompletionStage<Cursor> cursor(
             TopicMetadata partition, ReadableEntries entries, String name, CursorPosition at) {
         String topic = ClientTopics.nameOf(partition);
-        return lagAt(partition, entries, entries.topicOffsetOf(at.segment(), at.offset()))
+        return lagAt(partition, entries, TopicOffsets.offsetIn(entries, partition, at))
                 .thenApply(lag -> new Cursor(topic, name, at.segment(), at.offset(), lag));
     }
 

@@ -4,11 +4,9 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.node.operation.read.PeerQuestion;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
-import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
@@ -28,36 +26,6 @@ final class BackupLinks {
     BackupLinks(MetadataService metadata, PeerLinks peers) {
         this.metadata = metadata;
         this.peers = peers;
-    }
-
-    static PeerQuestion<Optional<BackupReads.Dumped>> dump(
-            StoredSegment segment, long offset, int bytesMax) {
-        var dump =
-                new BackupCommand.Dump(segment.topic().name(), segment.number(), offset, bytesMax);
-        return new PeerQuestion<>(
-                segment.generation() == 0
-                        ? dump
-                        : new BackupCommand.DumpCompacted(dump, segment.generation()),
-                BackupLinks::dumpedIn,
-                Optional::isEmpty);
-    }
-
-    private static Optional<BackupReads.Dumped> dumpedIn(Reply reply) {
-        return reply instanceof Reply.Batch batch
-                ? Optional.of(new BackupReads.Dumped(batch.entries(), batch.nextOffset()))
-                : Optional.empty();
-    }
-
-    static PeerQuestion<String> digest(StoredSegment segment, long offset, long count) {
-        return new PeerQuestion<>(
-                new BackupCommand.Digest(
-                        segment.topic().name(),
-                        segment.number(),
-                        segment.generation(),
-                        offset,
-                        count),
-                reply -> jsonIn(reply).getString("sha256"),
-                digest -> true);
     }
 
     /**

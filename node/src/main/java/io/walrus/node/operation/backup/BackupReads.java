@@ -1,6 +1,5 @@
 package io.walrus.node.operation.backup;
 
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
@@ -16,42 +15,33 @@ import io.walrus.node.operation.append.PartitionTransactions;
 import io.walrus.node.operation.append.PartitionTransactions.Cut;
 import io.walrus.node.operation.cursor.NamedCursors;
 import io.walrus.node.operation.cursor.SharedCursors;
-import io.walrus.node.operation.read.PeerQuestion;
+import io.walrus.node.operation.read.SegmentDumps;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
-import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.SegmentReads;
 import io.walrus.node.task.SharedRounds;
-import io.walrus.protocol.EntriesDigest;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 
 /** Reads a cluster for a backup, and changes nothing. Any thread may call; nothing blocks. */
 public final class BackupReads {
 
-    /** Entries as a backup stores them, and the offset after them. */
-    public record Dumped(List<Buffer> entries, long nextOffset) {}
-
     private static final int PAGE_PARTITIONS_MAX = 2_000;
-    private static final int DIGEST_READ_BYTES = 256 << 10;
-    private static final int DIGEST_ENTRIES_MAX = 1_000_000;
 
     private final MetadataService metadata;
     private final SegmentReader reads;
     private final SharedCursors cursors;
     private final NamedCursors named;
-    private final SegmentReads local;
+    private final SegmentDumps dumps;
+
     private final PartitionTransactions transactions;
     private final SharedRounds<Boolean> catchUps;
 
@@ -66,9 +56,14 @@ public final class BackupReads {
         this.reads = reads;
         this.cursors = cursors;
         this.named = named;
-        this.local = local;
+
         this.transactions = transactions;
         this.catchUps = new SharedRounds<>(metadata::catchUp);
+        this.dumps = new SegmentDumps(metadata, reads, local);
+    }
+
+    public SegmentDumps dumps() {
+        return dumps;
     }
 
     /**
@@ -161,10 +156,10 @@ public final class BackupReads {
             StoredTopic stored, Map<String, CursorPosition> positions, boolean isExtended) {
         ClusterMetadata view = metadata.view();
         TopicMetadata topic = require(stored, view);
-        if (!isExtended && topic.segments().stream().anyMatch(one -> one.generation() > 0)) {
+        if (!isExtended && topic.segments().stream().anyMatch(SegmentMetadata::isCleaned)) {
             throw new RefusedException(
                     ErrorCode.UNSUPPORTED,
-                    "the topic %s is compacted or has merged segments, which this version of 'walrus backup' cannot store; run the backup with the nodes' version of walrus"
+                    "the topic %s is compacted, which this version of 'walrus backup' cannot store; run the backup with the nodes' version of walrus"
                             .formatted(topic.topicName()));
         }
         if (topic.openSegment().isEmpty()
@@ -209,7 +204,12 @@ public final class BackupReads {
                             return isTransactional
                                     ? transactions.cut(topic)
                                     : CompletableFuture.completedStage(
-                                            new Cut(topic, count, Optional.empty()));
+                                            new Cut(
+                                                    isExtended
+                                                            ? topic
+                                                            : topic.unmerged(all -> true),
+                                                    count,
+                                                    Optional.empty()));
                         });
     }
 
@@ -217,96 +217,8 @@ public final class BackupReads {
         return view.topic(TopicKind.TRANSACTIONS_TOPIC).isPresent();
     }
 
-    /** Reads entries from any replica. The result is empty at the end of the segment. */
-    public CompletionStage<Optional<Dumped>> dump(
-            StoredSegment segment, long offset, int bytesMax, boolean isForwarded) {
-        return ask(
-                segment,
-                BackupLinks.dump(segment, offset, bytesMax),
-                isForwarded,
-                Optional.empty(),
-                end -> dumpHere(segment, offset, bytesMax, end));
-    }
-
-    private CompletionStage<Optional<Dumped>> dumpHere(
-            StoredSegment segment, long offset, int bytesMax, long end) {
-        if (offset >= end) {
-            return CompletableFuture.completedStage(Optional.empty());
-        }
-        var entries = new ArrayList<Buffer>();
-        var range = new DumpedRange(local, segment, offset, end, bytesMax, entries::add);
-        return range.readSome().thenApply(read -> Optional.of(new Dumped(entries, range.next())));
-    }
-
-    /** Returns the SHA-256 digest of a range, from any replica. */
-    public CompletionStage<String> digest(
-            StoredSegment segment, long offset, long count, boolean isForwarded) {
-        return ask(
-                segment,
-                BackupLinks.digest(segment, offset, count),
-                isForwarded,
-                new EntriesDigest().finish(),
-                end -> digestHere(segment, offset, Math.min(end, offset + count)));
-    }
-
-    private CompletionStage<String> digestHere(StoredSegment segment, long offset, long end) {
-        var digest = new EntriesDigest();
-        long from = Math.min(offset, end);
-        return new DumpedRange(local, segment, from, end, DIGEST_READ_BYTES, digest::add)
-                .readAll(DIGEST_ENTRIES_MAX)
-                .thenApply(read -> digest.finish());
-    }
-
-    /**
-     * Has a replica of exactly that generation answer. The client may have seen the generation on
-     * another node, so this one catches up before it calls it replaced.
-     *
-     * @param here answers from this node's copy, given the end of the segment
-     */
-    private <T> CompletionStage<T> ask(
-            StoredSegment segment,
-            PeerQuestion<T> question,
-            boolean isForwarded,
-            T ifEmpty,
-            Function<Long, CompletionStage<T>> here) {
-        CompletionStage<Boolean> current =
-                find(segment).isPresent()
-                        ? CompletableFuture.completedStage(true)
-                        : catchUps.next();
-        return current.thenCompose(
-                isUpToDate -> {
-                    if (!isUpToDate) {
-                        throw Refusals.noQuorum();
-                    }
-                    long end = require(segment).count().orElse(Long.MAX_VALUE);
-                    return reads.ask(segment, question, isForwarded, ifEmpty, () -> here.apply(end))
-                            .thenApply(
-                                    reply -> {
-                                        // A copy that was deleted meanwhile may look like a hole.
-                                        require(segment);
-                                        return reply;
-                                    });
-                });
-    }
-
-    private Optional<SegmentMetadata> find(StoredSegment segment) {
-        return segment.knownIn(metadata.view())
-                .filter(known -> known.number() == segment.number())
-                .filter(known -> known.generation() == segment.generation());
-    }
-
     private static TopicMetadata require(StoredTopic stored, ClusterMetadata view) {
         return stored.knownIn(view)
                 .orElseThrow(() -> new RefusedException(Reply.Err.unknownTopic(stored.name())));
-    }
-
-    private SegmentMetadata require(StoredSegment segment) {
-        return find(segment)
-                .orElseThrow(
-                        () ->
-                                new RefusedException(
-                                        ErrorCode.GONE,
-                                        "%s was compacted or removed; take a new snapshot of the partition"
-                                                .formatted(segment)));
     }
 }

@@ -40,10 +40,18 @@ final class PartitionSnapshot {
     /** Holds the segments that are empty or that the backup lacks. No member has this store. */
     private static final Replica NOWHERE = new Replica(0, "none");
 
-    /** The key of {@link TopicMetadata#removedHoles}, which a cluster below level 10 drops. */
-    static final String REMOVED_HOLES = "removed_holes";
+    private static final String REMOVED_HOLES = "removed_holes";
+    private static final String MERGE_ONLY = "merge_only";
 
     private PartitionSnapshot() {}
+
+    /** Removes what needs feature level 10. A merged segment then counts as a compacted one. */
+    static void downgrade(JsonObject snapshot) {
+        snapshot.remove(REMOVED_HOLES);
+        for (Object segment : snapshot.getJsonArray("segments")) {
+            ((JsonObject) segment).getJsonObject("compacted", new JsonObject()).remove(MERGE_ONLY);
+        }
+    }
 
     static JsonObject write(
             ClusterMetadata view,
@@ -137,6 +145,9 @@ final class PartitionSnapshot {
                         .put("records", result.records())
                         .put("tombstones", result.tombstones())
                         .put("parts", parts);
+        if (result.isMergeOnly()) {
+            json.put(MERGE_ONLY, true);
+        }
         segment.size().ifPresent(size -> json.put("size", write(size)));
         return json;
     }
@@ -263,7 +274,8 @@ final class PartitionSnapshot {
                 json.getJsonArray("parts").stream()
                         .map(JsonArray.class::cast)
                         .map(part -> new Compacted.Part(part.getInteger(0), part.getLong(1)))
-                        .toList());
+                        .toList(),
+                json.getBoolean(MERGE_ONLY, false));
     }
 
     static RetentionRule rule(String word) {

@@ -187,7 +187,7 @@ public final class Restores {
             case "stage" -> {
                 JsonObject snapshot = step.getJsonObject("snapshot");
                 if (metadata.view().featureLevel() < FeatureLevel.SAFEGUARDS) {
-                    snapshot.remove(PartitionSnapshot.REMOVED_HOLES);
+                    PartitionSnapshot.downgrade(snapshot);
                 }
                 Placement next =
                         placement(

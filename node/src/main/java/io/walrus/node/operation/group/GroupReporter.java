@@ -100,7 +100,7 @@ final class GroupReporter {
                                 node.lag(
                                         topic,
                                         entries,
-                                        entries.topicOffsetOf(next.segment(), next.offset())));
+                                        TopicOffsets.offsetIn(entries, topic, next)));
     }
 
     /**

@@ -119,7 +119,7 @@ final class MissedEntries {
     /** An entry that compaction has replaced with a later one of its key is not missed. */
     private long countMissed(long[] places) {
         TopicMetadata known = topic.knownIn(view.get()).orElse(null);
-        if (known == null || known.compaction().isEmpty()) {
+        if (known == null || !known.wasCompacted()) {
             return places.length;
         }
         long first = PackedPlace.of(known.beginning());

@@ -179,7 +179,7 @@ public final class EntryCounter {
                     advance(end, 0);
                 } else if (segment.compacted().isPresent() && isWhole) {
                     advance(end, segment.records());
-                } else if (segment.compacted().isEmpty() && topic.transactions().isEmpty()) {
+                } else if (!segment.isCleaned() && topic.transactions().isEmpty()) {
                     advance(end, end - next);
                 } else {
                     return;

@@ -1,12 +1,15 @@
 package io.walrus.node.operation.read;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -37,5 +40,35 @@ public record PeerQuestion<T>(
         var pinned = new PinnedCommand(segment.topic().id(), 0, command);
         return (isPatient ? peers.ask(node, pinned) : peers.askBriefly(node, pinned))
                 .thenApply(reply -> decoder.apply(PeerReads.unlessRefused(segment, reply)));
+    }
+
+    static PeerQuestion<Optional<SegmentDumps.Dumped>> dump(
+            StoredSegment segment, long offset, int bytesMax) {
+        var dump =
+                new BackupCommand.Dump(segment.topic().name(), segment.number(), offset, bytesMax);
+        return new PeerQuestion<>(
+                segment.generation() == 0
+                        ? dump
+                        : new BackupCommand.DumpCompacted(dump, segment.generation()),
+                PeerQuestion::dumpedIn,
+                Optional::isEmpty);
+    }
+
+    private static Optional<SegmentDumps.Dumped> dumpedIn(Reply reply) {
+        return reply instanceof Reply.Batch batch
+                ? Optional.of(new SegmentDumps.Dumped(batch.entries(), batch.nextOffset()))
+                : Optional.empty();
+    }
+
+    static PeerQuestion<String> digest(StoredSegment segment, long offset, long count) {
+        return new PeerQuestion<>(
+                new BackupCommand.Digest(
+                        segment.topic().name(),
+                        segment.number(),
+                        segment.generation(),
+                        offset,
+                        count),
+                reply -> new JsonObject(((Reply.Json) reply).text()).getString("sha256"),
+                digest -> true);
     }
 }

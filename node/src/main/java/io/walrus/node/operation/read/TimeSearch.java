@@ -4,7 +4,6 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -72,9 +71,7 @@ final class TimeSearch {
 
     /** The search counts offsets from the start of a stored segment, which may be a merged one. */
     private static CursorPosition storedStartOf(TopicMetadata topic) {
-        CursorPosition start = topic.beginning();
-        SegmentPart part = topic.partFrom(start.segment()).orElseThrow();
-        return new CursorPosition(part.segment().number(), part.storedOffsetOf(start));
+        return TopicOffsets.storedPlaceOf(topic, topic.beginning());
     }
 
     /** Goes back over the missing segments that come directly before the position. */

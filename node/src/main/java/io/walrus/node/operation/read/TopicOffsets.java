@@ -73,30 +73,54 @@ public final class TopicOffsets {
     }
 
     /**
-     * The entries from which the lag of a partition's readers is computed.
+     * The entries from which the lag of a partition's readers is computed. It lists the stored
+     * segments, so use {@link #offsetIn} for a place.
      *
      * @param unsealed returns the entry count of a segment that is open or sealing
      */
     public static ReadableEntries readable(
             TopicMetadata topic, ToLongFunction<SegmentMetadata> unsealed) {
-        CursorPosition start = topic.beginning();
-        var parts = new ArrayList<ReadableEntries.Segment>();
-        for (SegmentPart part : topic.partsBetween(start.segment(), Integer.MAX_VALUE)) {
-            long count = part.count().orElseGet(() -> unsealed.applyAsLong(part.segment()));
-            parts.add(
-                    new ReadableEntries.Segment(
-                            part.number(),
-                            part.offsetOf(start),
-                            count,
-                            part.segment().isGivenUp()));
+        CursorPosition start = storedPlaceOf(topic, topic.beginning());
+        var retained = new ArrayList<ReadableEntries.Segment>();
+        for (SegmentMetadata segment : topic.segments()) {
+            if (segment.number() >= start.segment()) {
+                retained.add(
+                        new ReadableEntries.Segment(
+                                segment.number(),
+                                segment.number() == start.segment() ? start.offset() : 0,
+                                segment.count().orElseGet(() -> unsealed.applyAsLong(segment)),
+                                segment.isGivenUp()));
+            }
         }
-        return new ReadableEntries(topic.startOffset(), parts).withCompacted(compacted(topic));
+        return new ReadableEntries(topic.startOffset(), retained).withCompacted(compacted(topic));
+    }
+
+    /**
+     * The topic offset among the {@link #readable} entries at which a reader at a place continues.
+     */
+    public static long offsetIn(
+            ReadableEntries entries, TopicMetadata topic, CursorPosition place) {
+        CursorPosition stored = storedPlaceOf(topic, place);
+        return entries.topicOffsetOf(stored.segment(), stored.offset());
+    }
+
+    /** Counts a place's offset from the start of its stored segment, which may be a merged one. */
+    static CursorPosition storedPlaceOf(TopicMetadata topic, CursorPosition place) {
+        return topic.partFrom(place.segment())
+                .map(
+                        part ->
+                                new CursorPosition(
+                                        part.segment().number(), part.storedOffsetOf(place)))
+                .orElse(place);
     }
 
     /** The offsets that compaction has thinned out, with the number of records that remain. */
     private static List<ReadableEntries.Compacted> compacted(TopicMetadata topic) {
         return topic.segments().stream()
-                .filter(segment -> segment.compacted().isPresent() && !segment.isGivenUp())
+                .filter(
+                        segment ->
+                                segment.records() < segment.count().orElse(0)
+                                        && !segment.isGivenUp())
                 .map(
                         segment ->
                                 new ReadableEntries.Compacted(

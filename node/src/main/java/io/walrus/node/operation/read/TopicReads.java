@@ -222,7 +222,7 @@ public final class TopicReads {
 
     /** Whether a partition has had a transaction or was compacted. */
     public static boolean mayHaveHoles(TopicMetadata topic) {
-        return topic.transactions().isPresent() || topic.compaction().isPresent();
+        return topic.transactions().isPresent() || topic.wasCompacted();
     }
 
     /** Such a segment counts as empty, but it had entries whose loss GET and READ must report. */

@@ -37,8 +37,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compacts the partitions that fall to this node, one at a time. A partition falls to the first
- * live holder of its oldest segment, so its cleaner does not move at each rollover.
+ * Compacts the partitions that fall to this node, one at a time, and merges the {@link OldSegments}
+ * of those without compaction. A partition falls to the first live holder of its oldest segment, so
+ * its cleaner does not move at each rollover.
  *
  * <p>A partition is checked when its metadata changes or its deadline passes, and costs nothing in
  * between. Any thread may call; nothing blocks.
@@ -104,12 +105,12 @@ public final class Cleaner {
         this.futureDates = new FutureDates(clock);
     }
 
-    /** Has the next tick check the changed partitions that are compacted. */
+    /** Has the next tick check the changed partitions that may need a pass. */
     public void onChange(ViewChange change) {
         ClusterMetadata view = node.metadata().view();
         for (String name : change.topics().orElseGet(() -> view.topics().keySet())) {
             seenPasses.compute(name, (same, before) -> passOf(view, name, before));
-            if (view.topic(name).filter(topic -> isEnabled(topic) || hasPass(topic)).isPresent()) {
+            if (view.topic(name).filter(topic -> mayBeDue(topic) || hasPass(topic)).isPresent()) {
                 due.add(name);
                 ticker.request();
             } else {
@@ -265,7 +266,7 @@ public final class Cleaner {
         if (hasPass(topic)) {
             return takeOver(topic, live);
         }
-        if (!isEnabled(topic)) {
+        if (!mayBeDue(topic)) {
             return AFTER_A_CHANGE;
         }
         waitMillis =
@@ -322,7 +323,7 @@ public final class Cleaner {
     }
 
     private CompletionStage<CompactionPlan> withinReaders(CompactionPlan plan) {
-        return plan.facts().rule().unread()
+        return plan.facts().rule().unread() && !plan.isMergeOnly()
                 ? node.readers()
                         .slowest(plan.facts().topic())
                         .thenApply(reader -> reader.map(Readers.Slowest::unread))
@@ -433,6 +434,7 @@ public final class Cleaner {
                 segment -> !segment.liveHolders(view, live).isEmpty(),
                 segment -> !segment.isGivenUp() && !mayHaveUncountedEntries(view, segment),
                 options.mergedBytesMax(),
+                isEnabled(topic) ? Optional.empty() : Optional.of(options.old()),
                 clock.earliestMillis());
     }
 
@@ -449,6 +451,13 @@ public final class Cleaner {
                 .findFirst()
                 .map(holders -> holders.get(0))
                 .orElse(0);
+    }
+
+    private boolean mayBeDue(TopicMetadata topic) {
+        return isEnabled(topic)
+                || (options.old().mayBeDueIn(topic)
+                        && !topic.isInternal()
+                        && node.metadata().view().featureLevel() >= FeatureLevel.SAFEGUARDS);
     }
 
     private boolean isEnabled(TopicMetadata topic) {

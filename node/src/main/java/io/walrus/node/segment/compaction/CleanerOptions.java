@@ -7,9 +7,11 @@ package io.walrus.node.segment.compaction;
  * @param mergedBytesMax the uncompressed size up to which neighbouring segments are merged
  * @param bytesPerSecond the highest rate at which entries are rewritten while the node takes
  *     appends; they are scanned four times as fast. An idle node is not throttled
+ * @param old when the segments of topics without compaction are merged
  */
-public record CleanerOptions(int keysMax, long mergedBytesMax, long bytesPerSecond) {
+public record CleanerOptions(
+        int keysMax, long mergedBytesMax, long bytesPerSecond, OldSegments old) {
 
     public static final CleanerOptions DEFAULTS =
-            new CleanerOptions(Integer.MAX_VALUE, 128 << 20, 64 << 20);
+            new CleanerOptions(Integer.MAX_VALUE, 128 << 20, 64 << 20, OldSegments.DEFAULTS);
 }

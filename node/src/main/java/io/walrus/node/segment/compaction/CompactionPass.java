@@ -73,7 +73,8 @@ final class CompactionPass {
         this.plan = plan;
         this.topic = StoredTopic.of(plan.facts().topic());
         this.generation = plan.facts().passes().generation() + 1;
-        this.scanner = new SegmentScanner(topic, node, throttle, this::afterStep);
+        this.scanner =
+                new SegmentScanner(topic, node, plan.isMergeOnly(), throttle, this::afterStep);
         this.memory = node.memory().newReservation();
         this.workingBytes =
                 Math.max(WORKING_BYTES_MIN, node.memory().limitBytes() / 4 * 3 - BUFFER_BYTES);
@@ -114,7 +115,11 @@ final class CompactionPass {
 
     private CompletionStage<Void> compactOrAbandon() {
         return DONE.thenRun(this::requireSameLosses)
-                .thenCompose(checked -> scanner.forEach(stretches(), this::compact))
+                .thenCompose(
+                        checked ->
+                                plan.isMergeOnly()
+                                        ? mergeOld()
+                                        : scanner.forEach(stretches(), this::compact))
                 .thenCompose(compacted -> prepareRenumbering())
                 .thenCompose(inUse -> end(node, topic, generation, plan.cleanedOffset(), inUse))
                 .thenRun(this::log)
@@ -152,6 +157,16 @@ final class CompactionPass {
             records += segment.records();
         }
         return stretches;
+    }
+
+    private CompletionStage<Void> mergeOld() {
+        memory.resize(BUFFER_BYTES);
+        return scanner.forEach(
+                options.old().runsOf(plan.facts(), plan.segments().size()),
+                run ->
+                        rewrite(
+                                run.stream().map(Input::unchanged).toList(),
+                                new ObsoleteRecords(plan, run)));
     }
 
     private CompletionStage<Void> compact(List<SegmentMetadata> stretch) {
@@ -208,7 +223,10 @@ final class CompactionPass {
         List<SegmentMetadata> inputs = run.stream().map(Input::segment).toList();
         long count = inputs.stream().mapToLong(input -> input.count().orElseThrow()).sum();
         var output = new StoredSegment(topic, inputs.get(0).number(), generation);
-        PackedWriter packed = node.store().packed().writer(output, count);
+        boolean compresses =
+                !plan.isMergeOnly()
+                        || TopicSettings.isCompressionEnabled(plan.facts().topic().settings());
+        PackedWriter packed = node.store().packed().writer(output, count, compresses);
         var writer = new RunWriter(inputs, obsolete, packed);
         return scanner.forEach(inputs, input -> scanner.scan(input, writer.survivorsOf(input)))
                 .thenCompose(copied -> node.store().onWorker(packed::finish))
@@ -219,12 +237,23 @@ final class CompactionPass {
     /** The original stays until the output is published, so a rewrite could fill the disk. */
     private void requireRoomFor(List<Input> run) {
         long bytes = run.stream().mapToLong(one -> MergePlan.bytesOf(plan.facts(), one)).sum();
-        DiskUsage disk = node.survey().disks().get(node.self().nodeId());
+        requireRoom(node.self().nodeId(), run, bytes);
+        if (plan.isMergeOnly()) {
+            // A merge frees nothing, so it must not take the last space of any replica.
+            run.get(0)
+                    .segment()
+                    .liveHolders(node.metadata().view(), node.liveNodes().get())
+                    .forEach(holder -> requireRoom(holder, run, 2 * bytes));
+        }
+    }
+
+    private void requireRoom(int nodeId, List<Input> run, long bytes) {
+        DiskUsage disk = node.survey().disks().get(nodeId);
         if (disk != null && disk.totalBytes() > 0 && disk.freeBytes() < bytes) {
             throw Reason.RECOVERING.refusal(
                     "node %d needs up to %d free bytes to rewrite segment %d, but has %d; free some disk space"
                             .formatted(
-                                    node.self().nodeId(),
+                                    nodeId,
                                     bytes,
                                     run.get(0).segment().number(),
                                     disk.freeBytes()));
@@ -242,8 +271,11 @@ final class CompactionPass {
 
     /** A resent batch is answered with its original offset, which is computed from its place. */
     private Compacted compacted(RunWriter writer) {
-        return writer.compacted(
-                generation, ProducerHistory.checkpointOf(current()).segmentsOfLastBatches());
+        return plan.isMergeOnly()
+                ? writer.merged(generation)
+                : writer.compacted(
+                        generation,
+                        ProducerHistory.checkpointOf(current()).segmentsOfLastBatches());
     }
 
     private CompletionStage<Void> publish(
@@ -282,7 +314,7 @@ final class CompactionPass {
     private CompletionStage<List<InUse>> prepareRenumbering() {
         CompletionStage<List<InUse>> unchanged =
                 CompletableFuture.completedStage(List.of(InUse.EVERYTHING));
-        if (!PartLimit.wouldJoin(current(), List.of())) {
+        if (plan.isMergeOnly() || !PartLimit.wouldJoin(current(), List.of())) {
             return unchanged;
         }
         var stopReaders = new BeginRenumbering(topic.name(), topic.id(), generation);
@@ -310,7 +342,11 @@ final class CompactionPass {
     /** Returns the partition, or throws if this pass may no longer publish anything. */
     private TopicMetadata current() {
         return topic.knownIn(node.metadata().view())
-                .filter(now -> !isStopped && TopicSettings.isCompactionEnabled(now.settings()))
+                .filter(
+                        now ->
+                                !isStopped
+                                        && TopicSettings.isCompactionEnabled(now.settings())
+                                                != plan.isMergeOnly())
                 .filter(
                         now ->
                                 now.compaction()
@@ -321,6 +357,17 @@ final class CompactionPass {
     }
 
     private void log() {
+        if (plan.isMergeOnly()) {
+            LOG.log(
+                    System.Logger.Level.INFO,
+                    "merged %d old segments of %s into %d in %d ms"
+                            .formatted(
+                                    inputCount,
+                                    topic.name(),
+                                    outputCount,
+                                    nowMillis() - startMillis));
+            return;
+        }
         long records = plan.segments().stream().mapToLong(SegmentMetadata::records).sum();
         LOG.log(
                 System.Logger.Level.INFO,

@@ -11,6 +11,7 @@ import io.walrus.node.storage.producer.ProducerHistory;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
@@ -35,6 +36,8 @@ record CompactionPlan(
         NONE,
         /** Joins small segments that have accumulated, and keeps all their records. */
         MERGE,
+        /** Joins the {@link OldSegments} of a topic without compaction. */
+        MERGE_OLD,
         CLEAN
     }
 
@@ -51,6 +54,7 @@ record CompactionPlan(
      *
      * @param sizes by segment number
      * @param isReadable whether a live node has a segment
+     * @param old present if the topic is not compacted
      * @param nowMillis the time by which ages are measured
      */
     record Facts(
@@ -60,6 +64,7 @@ record CompactionPlan(
             Predicate<SegmentMetadata> isReadable,
             Predicate<SegmentMetadata> isMergeable,
             long mergedBytesMax,
+            Optional<OldSegments> old,
             long nowMillis) {
 
         SegmentSize size(SegmentMetadata segment) {
@@ -90,6 +95,11 @@ record CompactionPlan(
                         .limit(all.size() - 1)
                         .takeWhile(segment -> isAvailable(facts, segment))
                         .toList();
+        if (facts.old().isPresent()) {
+            OldSegments old = facts.old().get();
+            int count = Math.min(available.size(), old.countIn(facts));
+            return over(facts, all.subList(0, count), facts.nowMillis() + old.smallAgeMillis());
+        }
         SegmentMetadata next = all.get(available.size());
         // A holder that has not reported the size may do so without any change of the metadata.
         boolean lacksSize =
@@ -129,6 +139,10 @@ record CompactionPlan(
         return work != Work.NONE;
     }
 
+    boolean isMergeOnly() {
+        return work == Work.MERGE_OLD;
+    }
+
     long recordsToClean() {
         return work == Work.CLEAN ? segments.stream().mapToLong(SegmentMetadata::records).sum() : 0;
     }
@@ -154,6 +168,11 @@ record CompactionPlan(
 
     private static CompactionPlan over(
             Facts facts, List<SegmentMetadata> segments, long dueMillis) {
+        if (facts.old().isPresent()) {
+            boolean isDue = facts.old().get().isDue(facts, segments.size());
+            return new CompactionPlan(
+                    facts, isDue ? Work.MERGE_OLD : Work.NONE, segments, 0, dueMillis);
+        }
         long keptMillis = TopicSettings.tombstoneMillis(facts.topic().settings());
         long tombstoneOffset = facts.passes().cleanedOffsetAt(facts.nowMillis() - keptMillis);
         List<SegmentMetadata> filled =

@@ -62,6 +62,16 @@ final class RunWriter {
                 Compacted.partsOf(inputs, (start, end) -> !usedParts.subSet(start, end).isEmpty()));
     }
 
+    /** Describes an output that keeps all parts. */
+    Compacted merged(long generation) {
+        return new Compacted(
+                generation,
+                records,
+                tombstones,
+                Compacted.partsOf(inputs, (start, end) -> true),
+                true);
+    }
+
     private long shiftOf(SegmentMetadata input) {
         return input.baseOffset().orElseThrow() - baseOffset;
     }

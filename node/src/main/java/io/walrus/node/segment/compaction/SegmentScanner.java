@@ -2,6 +2,7 @@ package io.walrus.node.segment.compaction;
 
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.operation.read.SegmentDumps;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.replica.Throttle;
 import io.walrus.node.storage.format.EntryHeader;
@@ -60,9 +61,11 @@ final class SegmentScanner {
 
     private final StoredTopic topic;
     private final CleanerNode node;
+    private final boolean keepsProducers;
     private final Throttle throttle;
     private final LongConsumer afterStep;
     private final TimeSlice slice;
+    private final SegmentDumps dumps;
 
     /** Whether the node took appends when the current step began. */
     private boolean isBusy;
@@ -70,13 +73,22 @@ final class SegmentScanner {
     private int entries;
 
     /**
+     * @param keepsProducers whether entries keep their producer ids and sequence numbers, unless
+     *     transactions have to be filtered
      * @param afterStep gets the bytes that a step has read, and throws to end the scan
      */
-    SegmentScanner(StoredTopic topic, CleanerNode node, Throttle throttle, LongConsumer afterStep) {
+    SegmentScanner(
+            StoredTopic topic,
+            CleanerNode node,
+            boolean keepsProducers,
+            Throttle throttle,
+            LongConsumer afterStep) {
+        this.keepsProducers = keepsProducers;
         this.topic = topic;
         this.node = node;
         this.throttle = throttle;
         this.afterStep = afterStep;
+        this.dumps = new SegmentDumps(node.metadata(), node.reader(), node.store().reads());
         this.slice = new TimeSlice(node.scheduler());
     }
 
@@ -196,9 +208,13 @@ final class SegmentScanner {
                             paid ->
                                     needed >= known.records()
                                             ? CompletableFuture.completedStage(false)
-                                            : node.reader()
-                                                    .read(segment, offset, false, this)
-                                                    .thenApply(this::advance));
+                                            : read().thenApply(this::advance));
+        }
+
+        private CompletionStage<ReadResult> read() {
+            return keepsProducers && !isFiltered
+                    ? dumps.read(segment, offset, this)
+                    : node.reader().read(segment, offset, false, this);
         }
 
         private boolean advance(ReadResult result) {

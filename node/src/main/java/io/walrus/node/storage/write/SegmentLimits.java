@@ -2,6 +2,7 @@ package io.walrus.node.storage.write;
 
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import java.util.List;
@@ -17,10 +18,18 @@ import java.util.concurrent.TimeUnit;
 public record SegmentLimits(long bytesMax, long ageMillisMax) {
 
     /**
-     * The settings apply while a partition has fewer uncompacted segments than this, because tiny
-     * segments would otherwise make the metadata grow without limit. Compaction merges its own.
+     * The settings are suspended while this many small segments wait to be compacted or merged,
+     * because tiny segments would otherwise make the metadata grow without limit.
      */
     public static final int SEGMENTS_MAX = 256;
+
+    /** A segment up to this size is merged soon. */
+    public static final long SMALL_BYTES_MAX = 16 << 20;
+
+    /**
+     * They are also suspended at this many retained segments, since STATE lists even merged ones.
+     */
+    public static final int RETAINED_MAX = 100_000;
 
     /** Kafka's default for {@code segment.ms}, which only a compacted topic needs. */
     public static final long COMPACTED_AGE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(7);
@@ -28,21 +37,26 @@ public record SegmentLimits(long bytesMax, long ageMillisMax) {
     static final SegmentLimits NONE = new SegmentLimits(0, Long.MAX_VALUE);
 
     public static SegmentLimits of(TopicMetadata topic) {
-        return hasUncompacted(topic, SEGMENTS_MAX) ? NONE : setOn(topic);
+        return hasTooMany(topic, 0) ? NONE : setOn(topic);
     }
 
     /** Returns whether a topic has just reached the number of segments that suspends its limits. */
     public static boolean areSuspendedFrom(TopicMetadata topic) {
-        return hasUncompacted(topic, SEGMENTS_MAX)
-                && !hasUncompacted(topic, SEGMENTS_MAX + 1)
-                && !setOn(topic).equals(NONE);
+        return hasTooMany(topic, 0) && !hasTooMany(topic, 1) && !setOn(topic).equals(NONE);
     }
 
-    /** Returns whether that many of the newest segments are beyond the cleaned offset. */
-    private static boolean hasUncompacted(TopicMetadata topic, int count) {
+    private static boolean hasTooMany(TopicMetadata topic, int excess) {
         List<SegmentMetadata> segments = topic.segments();
-        return segments.size() >= count
-                && segments.get(segments.size() - count).baseOffset().orElse(Long.MAX_VALUE)
+        int at = segments.size() - SEGMENTS_MAX - excess;
+        int retained = topic.lastSegment().number() - topic.firstSegment().number() + 1;
+        return (at >= 0 && isWaiting(topic, segments.get(at)))
+                || (retained >= RETAINED_MAX + excess && !topic.wasCompacted());
+    }
+
+    private static boolean isWaiting(TopicMetadata topic, SegmentMetadata segment) {
+        return !segment.isMergeOnly()
+                && segment.size().map(SegmentSize::bytes).orElse(0L) <= SMALL_BYTES_MAX
+                && segment.baseOffset().orElse(Long.MAX_VALUE)
                         >= topic.compaction().map(CompactionState::cleanedOffset).orElse(0L);
     }
 

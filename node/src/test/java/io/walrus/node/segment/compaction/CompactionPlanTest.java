@@ -205,6 +205,7 @@ final class CompactionPlanTest {
                         segment -> segment.number() != unreadable,
                         segment -> segment.number() != unmergeable,
                         MERGED_BYTES_MAX,
+                        Optional.empty(),
                         nowMillis));
     }
 }

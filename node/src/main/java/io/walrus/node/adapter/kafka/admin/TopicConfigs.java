@@ -106,9 +106,11 @@ final class TopicConfigs {
                 ANY,
                 "The size of a partition above which segments are removed, or -1 for no limit.");
         String whileFew =
-                " It applies while the partition has fewer than "
+                " It is suspended while "
                         + SegmentLimits.SEGMENTS_MAX
-                        + " uncompacted segments.";
+                        + " small segments wait to be merged, or the partition retains "
+                        + SegmentLimits.RETAINED_MAX
+                        + " segments.";
         applied(
                 TopicSettings.SEGMENT_BYTES,
                 INT,

@@ -1,4 +1,4 @@
-package io.walrus.node.operation.backup;
+package io.walrus.node.operation.read;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.segment.Reason;
