@@ -73,8 +73,9 @@ public final class Wal implements Closeable {
      *
      * @throws WalException {@code LOCKED}, {@code FOREIGN}, {@code NEWER_VERSION} or {@code
      *     DAMAGED} if the directory cannot be used, in which case nothing was changed; {@code
-     *     ILLEGAL_NAME} if the namespace is invalid; {@code FULL} if the disk is full; {@code IO}
-     *     if the disk fails, or if {@link Backend#IO_URING} is selected but not available
+     *     ILLEGAL_NAME} if the namespace is invalid; {@code FULL} if the disk is full; {@code BUSY}
+     *     if the process has too many open files; {@code IO} if the disk fails, or if {@link
+     *     Backend#IO_URING} is selected but not available
      */
     public static Wal open(WalOptions options) {
         return open(options, options.backend() == Backend.IO_URING ? Uring.disk() : new RealDisk());
@@ -131,8 +132,8 @@ public final class Wal implements Closeable {
      * @throws WalException {@code ILLEGAL_NAME}, {@code ENTRY_TOO_LARGE}, {@code SEALED}, {@code
      *     FULL}, {@code IO}, {@code STOPPED} or {@code CLOSED} if the entry was not appended;
      *     {@code NO_TOPIC} if it was not appended because the topic is being deleted; {@code BUSY}
-     *     if it was not appended because the backend has too little heap to buffer it; {@code
-     *     FAILED} if it may have been appended
+     *     if it was not appended because the backend has too little heap to buffer it, or no file
+     *     can be opened; {@code FAILED} if it may have been appended
      */
     public long append(String topic, ByteBuffer payload) {
         return append(engine.appendable(topic, payload.remaining()), entry.get().holding(payload));
@@ -339,9 +340,9 @@ public final class Wal implements Closeable {
 
     /**
      * Checks a part of a topic against the checksums on the disk, including those of its file
-     * headers. Call it repeatedly to find damage in entries that nobody reads. It blocks, maps no
-     * file, and bypasses the page cache where direct I/O is available. It skips the newest entries
-     * while they are only in a write buffer.
+     * headers. Call it repeatedly to find damage in entries that are rarely read. It blocks, maps
+     * no file, and bypasses the page cache where direct I/O is available. It skips the newest
+     * entries while they are only in a write buffer.
      *
      * @param bytesMax roughly how many bytes to read. At least one append is checked.
      * @return the offset at which to continue, which is {@link #endOffset} after the last entry

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a log costs must not depend on its history, or on sealed topics that nobody reads. */
+/** What a log costs must not depend on its history, or on idle sealed topics. */
 final class OldLogTest {
     private static final WalOptions OPTIONS =
             WalOptions.in(LogOnDisk.DIR)

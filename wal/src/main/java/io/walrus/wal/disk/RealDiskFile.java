@@ -99,7 +99,7 @@ final class RealDiskFile implements DiskFile {
                 }
                 total += read;
                 if (bytes.isDirect() && bytes.hasRemaining() && at + read >= file.size()) {
-                    // Direct I/O would refuse another read, since the end is not aligned.
+                    // Direct I/O may refuse another read, since the end is not aligned.
                     break;
                 }
             }
