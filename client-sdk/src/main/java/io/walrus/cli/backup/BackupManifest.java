@@ -173,7 +173,9 @@ record BackupManifest(
 
         /** Whether its sealed segments are stored in compressed form. */
         boolean isCompressed() {
-            return !isInternal() && !config(ConfigCommand.COMPRESSION_TYPE).equals("uncompressed");
+            JsonObject configs = snapshot.getJsonObject("settings").getJsonObject("configs");
+            return !isInternal()
+                    && !"uncompressed".equals(configs.getString(ConfigCommand.COMPRESSION_TYPE));
         }
 
         /** Whether a pass may have removed records by key, and not merely merged segments. */
@@ -181,11 +183,7 @@ record BackupManifest(
             return snapshot.getJsonObject("compaction", JsonObject.of())
                                     .getLong("cleaned_offset", 0L)
                             > 0
-                    || (isCompacted() && config(ConfigCommand.CLEANUP_POLICY).contains("compact"));
-        }
-
-        private String config(String name) {
-            return snapshot.getJsonObject("settings").getJsonObject("configs").getString(name, "");
+                    || segments().stream().anyMatch(Segment::mayHaveLostKeys);
         }
 
         /** Whether a pass has begun to compact or merge segments, even if it has rewritten none. */
@@ -246,6 +244,11 @@ record BackupManifest(
 
         boolean isCompacted() {
             return json.containsKey("compacted");
+        }
+
+        boolean mayHaveLostKeys() {
+            return isCompacted()
+                    && !json.getJsonObject("compacted").getBoolean("merge_only", false);
         }
 
         /** 0 unless it is compacted. */

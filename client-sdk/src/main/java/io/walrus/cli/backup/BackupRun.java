@@ -97,6 +97,9 @@ final class BackupRun {
                     previous.putAll(snapshot.partitionsById());
                 });
         directory.chooseFormat(BackupCalls.allowsCompression(catalog));
+        if (BackupCalls.allowsCompression(catalog)) {
+            source.useExtendedSnapshots();
+        }
         var check = new BackupCheck(directory, streams);
         if (options.repairs()) {
             check.readAll(directory.numbers());

@@ -52,6 +52,14 @@ final class BackupSource {
         this.calls = calls;
     }
 
+    /**
+     * SNAPSHOT would list a merged segment as all its original ones, and a restore would undo the
+     * merge.
+     */
+    void useExtendedSnapshots() {
+        needsExtended = true;
+    }
+
     /** Returns the current state of a partition. An earlier release knows only SNAPSHOT. */
     Optional<JsonObject> snapshot(String name, long id) {
         String topic = Partition.of(name).name();

@@ -136,8 +136,8 @@ final class PartitionCopy {
      * Returns the offset of the first of a snapshot's blocks that has to be compared. A backup of
      * format 1 may itself be spliced from two histories, so its end proves nothing.
      */
-    private long comparedFrom(Segment segment, List<BackupBlock> blocks) {
-        return !(segment.isCompacted() && part.mayHaveLostKeys())
+    private static long comparedFrom(Segment segment, List<BackupBlock> blocks) {
+        return !segment.mayHaveLostKeys()
                         && blocks.size() > COMPARED_BLOCKS
                         && blocks.stream().allMatch(BackupBlock::hasSha256)
                 ? BackupBlock.spanOf(blocks.subList(0, blocks.size() - COMPARED_BLOCKS))

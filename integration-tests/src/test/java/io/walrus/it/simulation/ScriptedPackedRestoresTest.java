@@ -3,9 +3,11 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupCommands;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.protocol.Command;
@@ -16,6 +18,8 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,15 +27,18 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The form in which a restore stores segments. */
+/** Backups and restores of segments that are compressed or merged. */
 @SuppressWarnings("NullAway.Init") // JUnit sets the directory.
 final class ScriptedPackedRestoresTest {
 
     private static final String TOPIC = Script.TOPIC;
     private static final String COPY = "copy";
+    private static final int SEGMENTS = 100;
+    private static final int ENTRY_BYTES = 1_000;
 
     /** Two of these do not fit into one block of a backup. */
     private static final String LARGE = "x".repeat(300_000);
@@ -100,6 +107,119 @@ final class ScriptedPackedRestoresTest {
                     assertThat(stores(script))
                             .allMatch(store -> store.packed().storedBytes(first) > LARGE.length());
                 });
+    }
+
+    @Test
+    void backupThatAMergeOvertakesCopiesNothingTwice() {
+        run(
+                script -> {
+                    script.pauseCleaners(TOPIC, 600_000);
+                    for (int i = 0; i < 3; i++) {
+                        var producer = new ScriptedProducer(script, "producer");
+                        producer.append(TOPIC, "transaction " + i);
+                        if (i == 1) {
+                            producer.abort();
+                        } else {
+                            producer.commit();
+                        }
+                    }
+                    fillSegments(script);
+                    var verbs = new ArrayList<Verb>();
+
+                    backUp(
+                            script,
+                            command -> {
+                                verbs.add(command.verb());
+                                if (command.verb() != Verb.DUMP
+                                        || Collections.frequency(verbs, Verb.DUMP) != 60) {
+                                    return 0;
+                                }
+                                script.pauseCleaners(TOPIC, 0);
+                                return 20_000;
+                            });
+
+                    assertThat(verbs).contains(Verb.DUMPX, Verb.PAUSEX);
+                    assertThat(Collections.frequency(verbs, Verb.DIGEST)).isGreaterThan(50);
+                    restore(script, COPY, command -> {});
+                    assertThat(copy(script).firstSegment().isMergeOnly()).isTrue();
+                    assertThat(Backups.read(script.clients, COPY))
+                            .hasSize(SEGMENTS + 2)
+                            .isEqualTo(Backups.read(script.clients, TOPIC));
+                });
+    }
+
+    @Test
+    void mergedSegmentIsComparedInFullOnlyOnce() {
+        run(
+                script -> {
+                    script.pauseCleaners(TOPIC, 600_000);
+                    fillSegments(script);
+                    script.backUp(dir);
+                    script.pauseCleaners(TOPIC, 0);
+                    time.runFor(20_000);
+
+                    assertThat(digestsInABackup(script)).isEqualTo(SEGMENTS);
+                    assertThat(digestsInABackup(script))
+                            .isEqualTo(
+                                    script.topic().segments().stream()
+                                            .mapToLong(one -> Math.min(4, one.count().orElse(0)))
+                                            .sum())
+                            .isLessThan(SEGMENTS);
+                });
+    }
+
+    @Test
+    void mergedSegmentsStayMergedAndUncompressed() {
+        run(
+                script -> {
+                    script.clients.insist(
+                            new ConfigCommand(TOPIC, Map.of("compression.type", "uncompressed")));
+                    fillSegments(script);
+                    script.backUp(dir);
+
+                    restore(script, COPY, command -> {});
+
+                    assertThat(copy(script).firstSegment().compacted())
+                            .isPresent()
+                            .isEqualTo(script.topic().firstSegment().compacted());
+                    long bytes = copy(script).firstSegment().records() * ENTRY_BYTES;
+                    StoredSegment first = StoredSegment.of(copy(script), 1);
+                    assertThat(stores(script))
+                            .allMatch(store -> store.packed().storedBytes(first) > bytes);
+                });
+    }
+
+    /** Leaves segments that are old enough to be merged. */
+    private void fillSegments(Script script) {
+        for (int i = 0; i < SEGMENTS; i++) {
+            script.clients.insist(
+                    new Command.Append(TOPIC, Buffer.buffer(i + "x".repeat(ENTRY_BYTES))));
+            script.clients.insist(new Command.Roll(TOPIC));
+            time.runFor(20);
+        }
+        time.runFor(OldSegments.DEFAULTS.smallAgeMillis() + 15_000);
+    }
+
+    private long digestsInABackup(Script script) {
+        var verbs = new ArrayList<Verb>();
+        backUp(
+                script,
+                command -> {
+                    verbs.add(command.verb());
+                    return 0;
+                });
+        assertThat(verbs).doesNotContain(Verb.DUMP, Verb.DUMPX);
+        return Collections.frequency(verbs, Verb.DIGEST);
+    }
+
+    private void backUp(Script script, ToIntFunction<Command> delayMillis) {
+        Clients clients = script.clients;
+        Function<Command, Future<Reply>> send =
+                command ->
+                        clients.sleep(delayMillis.applyAsInt(command))
+                                .compose(over -> clients.connect().send(command));
+        var result = BlockingClient.start(clients, send, new BackupCommands(dir)::backUp);
+        assertThat(clients.await(result).messages()).isEmpty();
     }
 
     private void run(Consumer<Script> steps) {

@@ -21,7 +21,9 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -386,6 +388,48 @@ final class BackupSnapshotsTest extends BackupFixture {
         String manifest = "snapshots/00000001.jsonl";
         assertThat(Files.readAllLines(backup.resolve(manifest)).get(1))
                 .isEqualTo(Files.readAllLines(golden.resolve(manifest)).get(1));
+    }
+
+    @Test
+    void historyWhosePartsExceedOneRequestIsRestored() throws IOException {
+        source.run("DELETE t", "REGISTER t");
+        backUp();
+        var segments = new JsonArray();
+        for (int first = 1; first <= 120_000; first += 4_000) {
+            var parts = new JsonArray();
+            IntStream.range(first, first + 4_000).forEach(part -> parts.add(JsonArray.of(part, 0)));
+            var merged =
+                    JsonObject.of(
+                            "generation",
+                            1,
+                            "records",
+                            0,
+                            "tombstones",
+                            0,
+                            "parts",
+                            parts,
+                            "merge_only",
+                            true);
+            segments.add(
+                    JsonObject.of(
+                            "number", first, "epoch", first, "count", 0, "compacted", merged));
+        }
+        Path manifest = backup.resolve("snapshots/00000001.jsonl");
+        List<String> lines = Files.readAllLines(manifest);
+        var partition = new JsonObject(lines.get(1));
+        partition
+                .getJsonObject("snapshot")
+                .put("segments", segments)
+                .put("compaction", JsonObject.of("generation", 1, "cleaned_offset", 0));
+        String text = lines.get(0) + "\n" + partition.encode() + "\n";
+        var checksum = new CRC32C();
+        checksum.update(text.getBytes(StandardCharsets.UTF_8));
+        Files.writeString(manifest, text + JsonObject.of("crc32c", checksum.getValue()) + "\n");
+
+        cli("restore %s --topic t --as u").succeeded();
+
+        assertThat(source.ask("APPEND u new")).isEqualTo("OK 120001 0");
+        backUp();
     }
 
     @Test
