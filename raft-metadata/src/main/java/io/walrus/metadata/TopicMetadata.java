@@ -435,6 +435,10 @@ public record TopicMetadata(
     }
 
     private long givenUpBetween(CursorPosition from, CursorPosition to) {
+        if (from.segment() >= to.segment()
+                || segments.stream().noneMatch(SegmentMetadata::isGivenUp)) {
+            return 0;
+        }
         CursorPosition start = from.compareTo(beginning()) < 0 ? beginning() : from;
         long entries = 0;
         for (SegmentPart part : partsBetween(start.segment(), to.segment())) {

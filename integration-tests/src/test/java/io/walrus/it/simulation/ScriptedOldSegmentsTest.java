@@ -123,6 +123,24 @@ final class ScriptedOldSegmentsTest {
     }
 
     @Test
+    void mergeWaitsForAReplicaThatIsDown() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    fill(script);
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    script.cluster.machine(3).kill();
+                    passTime();
+                    assertThat(script.topic().compaction()).isEmpty();
+
+                    script.cluster.machine(3).start();
+                    time.runFor(10_000);
+                    assertThat(script.topic().isMerged(7)).isTrue();
+                });
+    }
+
+    @Test
     void lostReplicaIsReplaced() {
         Script.run(
                 time,
@@ -239,6 +257,8 @@ final class ScriptedOldSegmentsTest {
                         number ->
                                 Stream.<Command>of(
                                         new Command.Find(TOPIC, number, number, 1),
+                                        new Command.PlaceIn(TOPIC, number, 0),
+                                        new Command.PlaceIn(TOPIC, number, Long.MAX_VALUE),
                                         new Command.Find(TOPIC, number, number + 1, 0),
                                         new BackupCommand.Dump(TOPIC, number, 1, 1 << 20),
                                         new BackupCommand.Dump(TOPIC, number, 2, 1 << 20),

@@ -2,7 +2,9 @@ package io.walrus.node.adapter.verb;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.read.EntryCollector;
@@ -385,6 +387,12 @@ public final class ReadHandlers implements VerbTable.Feature {
     }
 
     private void placeIn(TopicMetadata topic, Command.PlaceIn place, Call<Reply> call) {
+        // Another node asks about the stored segment, and a client about the original one.
+        SegmentPart part = topic.partFrom(place.segment()).orElse(null);
+        if (!call.isForwarded() && part != null && part.segment().isMergeOnly()) {
+            call.completeWith(placeInMerged(topic, part, place.epochMillis()));
+            return;
+        }
         call.inSegment(
                 topic,
                 place.segment(),
@@ -397,6 +405,15 @@ public final class ReadHandlers implements VerbTable.Feature {
                                                         place.epochMillis(),
                                                         call.isForwarded()))
                                 .thenApply(offset -> new Reply.Place(segment.number(), offset)));
+    }
+
+    private CompletionStage<Reply> placeInMerged(
+            TopicMetadata topic, SegmentPart part, long epochMillis) {
+        long count = part.count().orElseThrow();
+        return segments.offsetAt(
+                        new SegmentId(topic.name(), part.segment().number()), epochMillis, false)
+                .thenApply(stored -> Math.max(0, Math.min(count, stored - part.start())))
+                .thenApply(offset -> new Reply.Place(part.number(), offset));
     }
 
     private void timestampIn(

@@ -14,6 +14,7 @@ import io.walrus.node.segment.replica.Throttle;
 import io.walrus.node.segment.retention.DueTopics;
 import io.walrus.node.segment.retention.FutureDates;
 import io.walrus.node.segment.retention.Readers;
+import io.walrus.node.segment.retention.RetentionPlan;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.FailureLog;
@@ -25,6 +26,7 @@ import io.walrus.node.task.TopicFailure;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -427,15 +429,41 @@ public final class Cleaner {
             TopicMetadata topic,
             Set<Integer> live,
             Map<Integer, SegmentSize> sizes) {
+        boolean compacts = isEnabled(topic);
+        Set<Integer> ready = compacts ? live : readyToMerge(view, live, sizes);
         return new CompactionPlan.Facts(
                 topic,
                 view.retentionOf(topic),
                 futureDates.corrected(topic, sizes),
                 segment -> !segment.liveHolders(view, live).isEmpty(),
-                segment -> !segment.isGivenUp() && !mayHaveUncountedEntries(view, segment),
+                segment ->
+                        !segment.isGivenUp()
+                                && !mayHaveUncountedEntries(view, segment)
+                                && (compacts || ready.containsAll(segment.holders(view))),
                 options.mergedBytesMax(),
-                isEnabled(topic) ? Optional.empty() : Optional.of(options.old()),
+                compacts ? Optional.empty() : Optional.of(options.old()),
                 clock.earliestMillis());
+    }
+
+    /** A merge can wait, and frees no space. So it leaves nodes alone that have any trouble. */
+    private Set<Integer> readyToMerge(
+            ClusterMetadata view, Set<Integer> live, Map<Integer, SegmentSize> sizes) {
+        long runBytesMax =
+                Math.min(
+                        options.old().bytesMax(),
+                        sizes.values().stream().mapToLong(SegmentSize::bytes).sum()
+                                / RetentionPlan.PARTS);
+        var ready = new HashSet<>(live);
+        ready.removeIf(view::isDraining);
+        node.survey()
+                .disks()
+                .forEach(
+                        (id, disk) -> {
+                            if (disk.totalBytes() > 0 && disk.freeBytes() < 2 * runBytesMax) {
+                                ready.remove(id);
+                            }
+                        });
+        return ready;
     }
 
     /** A segment that was counted as empty without its leader must keep its number for it. */

@@ -2,6 +2,7 @@ package io.walrus.node.segment.compaction;
 
 import static io.walrus.node.segment.compaction.SegmentScanner.DONE;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionCommand;
 import io.walrus.metadata.CompactionCommand.BeginCompaction;
@@ -10,6 +11,7 @@ import io.walrus.metadata.CompactionCommand.EndCompaction;
 import io.walrus.metadata.CompactionCommand.InUse;
 import io.walrus.metadata.CompactionCommand.PublishCompacted;
 import io.walrus.metadata.PartLimit;
+import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
@@ -237,23 +239,12 @@ final class CompactionPass {
     /** The original stays until the output is published, so a rewrite could fill the disk. */
     private void requireRoomFor(List<Input> run) {
         long bytes = run.stream().mapToLong(one -> MergePlan.bytesOf(plan.facts(), one)).sum();
-        requireRoom(node.self().nodeId(), run, bytes);
-        if (plan.isMergeOnly()) {
-            // A merge frees nothing, so it must not take the last space of any replica.
-            run.get(0)
-                    .segment()
-                    .liveHolders(node.metadata().view(), node.liveNodes().get())
-                    .forEach(holder -> requireRoom(holder, run, 2 * bytes));
-        }
-    }
-
-    private void requireRoom(int nodeId, List<Input> run, long bytes) {
-        DiskUsage disk = node.survey().disks().get(nodeId);
+        DiskUsage disk = node.survey().disks().get(node.self().nodeId());
         if (disk != null && disk.totalBytes() > 0 && disk.freeBytes() < bytes) {
             throw Reason.RECOVERING.refusal(
                     "node %d needs up to %d free bytes to rewrite segment %d, but has %d; free some disk space"
                             .formatted(
-                                    nodeId,
+                                    node.self().nodeId(),
                                     bytes,
                                     run.get(0).segment().number(),
                                     disk.freeBytes()));
@@ -288,6 +279,7 @@ final class CompactionPass {
         long records = inputs.stream().mapToLong(SegmentMetadata::records).sum();
         return node.replication()
                 .replicate(output, size.entries())
+                .thenApply(holders -> requireEnough(holders, inputs))
                 .thenApply(
                         holders ->
                                 new PublishCompacted(
@@ -306,6 +298,24 @@ final class CompactionPass {
                             outputCount++;
                             progressMillis = nowMillis();
                         });
+    }
+
+    /** Every node deletes the inputs, so a mere merge must not have fewer replicas than they do. */
+    private List<Replica> requireEnough(List<Replica> holders, List<SegmentMetadata> inputs) {
+        ClusterMetadata view = node.metadata().view();
+        int needed =
+                Math.min(
+                        view.replicasOf(plan.facts().topic()),
+                        inputs.stream()
+                                .mapToInt(input -> input.holders(view).size())
+                                .max()
+                                .orElse(0));
+        if (plan.isMergeOnly() && holders.size() < needed) {
+            throw Reason.PEER_UNAVAILABLE.refusal(
+                    "expected %d replicas of the merged segment, got %d"
+                            .formatted(needed, holders.size()));
+        }
+        return holders;
     }
 
     /**

@@ -96,9 +96,7 @@ record CompactionPlan(
                         .takeWhile(segment -> isAvailable(facts, segment))
                         .toList();
         if (facts.old().isPresent()) {
-            OldSegments old = facts.old().get();
-            int count = Math.min(available.size(), old.countIn(facts));
-            return over(facts, all.subList(0, count), facts.nowMillis() + old.smallAgeMillis());
+            return over(facts, available, facts.nowMillis() + facts.old().get().smallAgeMillis());
         }
         SegmentMetadata next = all.get(available.size());
         // A holder that has not reported the size may do so without any change of the metadata.

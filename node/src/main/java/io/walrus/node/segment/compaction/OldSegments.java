@@ -71,17 +71,6 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
         return topic.segments().size() > newestKept + surplusMin;
     }
 
-    /** Returns how many of the oldest segments have waited long enough. */
-    int countIn(Facts facts) {
-        List<SegmentMetadata> all = facts.topic().segments();
-        int count = 0;
-        while (count < all.size() - newestKept
-                && isOld(facts, all.get(count), all.size() - 1 - count)) {
-            count++;
-        }
-        return count;
-    }
-
     private boolean isOld(Facts facts, SegmentMetadata segment, int followers) {
         SegmentSize size = facts.size(segment);
         boolean isSmall = size.bytes() <= SegmentLimits.SMALL_BYTES_MAX;
@@ -92,20 +81,38 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
     }
 
     boolean isDue(Facts facts, int count) {
-        return runsOf(facts, count).stream().mapToInt(run -> run.size() - 1).sum() >= surplusMin;
+        return allRunsOf(facts, count).stream().mapToInt(run -> run.size() - 1).sum() >= surplusMin;
+    }
+
+    /**
+     * Returns the runs of one pass, which is kept short so that other partitions get their turn.
+     */
+    List<List<SegmentMetadata>> runsOf(Facts facts, int count) {
+        var runs = new ArrayList<List<SegmentMetadata>>();
+        long bytes = 0;
+        for (List<SegmentMetadata> run : allRunsOf(facts, count)) {
+            if (bytes < bytesMax) {
+                runs.add(run);
+            }
+            bytes += run.stream().mapToLong(segment -> facts.size(segment).bytes()).sum();
+        }
+        return runs;
     }
 
     /**
      * Returns the runs among the first {@code count} segments. The newest comes first, because it
      * is the cheapest, and so that old damage does not stop all later merges.
      */
-    List<List<SegmentMetadata>> runsOf(Facts facts, int count) {
+    private List<List<SegmentMetadata>> allRunsOf(Facts facts, int count) {
         List<SegmentMetadata> all = facts.topic().segments();
         var runs = new ArrayList<List<SegmentMetadata>>();
         var newer = new Total();
         int end = all.size();
         while (end > 0) {
-            int length = end > count ? 1 : Math.max(1, lengthBefore(facts, end, newer));
+            int length =
+                    end > Math.min(count, all.size() - newestKept)
+                            ? 1
+                            : Math.max(1, lengthBefore(facts, end, newer));
             List<SegmentMetadata> run = all.subList(end - length, end);
             if (length > 1 && !run.stream().allMatch(SegmentMetadata::isSealedEmpty)) {
                 runs.add(run);
@@ -117,14 +124,22 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
     }
 
     private int lengthBefore(Facts facts, int end, Total newer) {
+        List<SegmentMetadata> all = facts.topic().segments();
         var run = new Total();
         for (int length = 0; length < end; length++) {
-            SegmentMetadata segment = facts.topic().segments().get(end - 1 - length);
+            SegmentMetadata segment = all.get(end - 1 - length);
             SegmentSize size = facts.size(segment);
             boolean outweighs =
                     length > 0 && size.bytes() > Math.max(CHEAP_BYTES_MAX, 2 * run.bytes);
             run.add(segment, size);
-            if (outweighs || !isMergeable(facts, segment) || !fits(facts, run, newer)) {
+            // Kafka consumers detect a restore by where the segments without a leader's boot end.
+            boolean crossesRestore =
+                    (segment.leaderBoot() == 0) != (all.get(end - 1).leaderBoot() == 0);
+            if (outweighs
+                    || crossesRestore
+                    || !isOld(facts, segment, all.size() - end + length)
+                    || !isMergeable(facts, segment)
+                    || !fits(facts, run, newer)) {
                 return length;
             }
         }

@@ -28,6 +28,7 @@ final class OldSegmentsTest {
     private final Map<Integer, SegmentSize> sizes = new HashMap<>();
     private RetentionRule rule = RetentionRule.EVERYTHING;
     private int hours;
+    private int restored;
     private long rewrittenEntries;
 
     @Test
@@ -72,6 +73,23 @@ final class OldSegmentsTest {
     }
 
     @Test
+    void largeSegmentDoesNotHoldUpTheSmallOnesAfterIt() {
+        age(1, 100 << 20);
+        age(5 * 24, 100_000);
+
+        assertThat(sealed.size()).isLessThan(64);
+    }
+
+    @Test
+    void restoredSegmentsAreNotMergedWithLaterOnes() {
+        restored = 10;
+
+        age(500, 100_000);
+
+        assertThat(sealed).map(SegmentMetadata::number).startsWith(1, 11);
+    }
+
+    @Test
     void segmentThatLostItsTailStaysAlone() {
         age(10, 100_000);
         SegmentMetadata shortened = sealed.get(5).withLoss(Loss.TAIL);
@@ -89,10 +107,12 @@ final class OldSegmentsTest {
             sizes.put(hours, new SegmentSize(ENTRIES, bytes, (hours - 1) * HOUR + 1, hours * HOUR));
             if (hours % 24 == 0) {
                 CompactionPlan plan = plan();
-                if (plan.isDue()) {
+                while (plan.isDue()) {
+                    CompactionPlan.Facts facts = plan.facts();
                     OldSegments.DEFAULTS
-                            .runsOf(plan.facts(), plan.segments().size())
-                            .forEach(run -> merge(plan.facts(), run));
+                            .runsOf(facts, plan.segments().size())
+                            .forEach(run -> merge(facts, run));
+                    plan = plan();
                 }
             }
         }
@@ -135,7 +155,7 @@ final class OldSegmentsTest {
                         hours * HOUR));
     }
 
-    private static SegmentMetadata segment(int number, OptionalLong count) {
+    private SegmentMetadata segment(int number, OptionalLong count) {
         return new SegmentMetadata(
                 number,
                 OptionalLong.of((number - 1L) * ENTRIES),
@@ -143,7 +163,7 @@ final class OldSegmentsTest {
                 number,
                 1,
                 "s1",
-                1,
+                number <= restored ? 0 : 1,
                 List.of(1),
                 count);
     }

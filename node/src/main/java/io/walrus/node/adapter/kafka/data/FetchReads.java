@@ -128,7 +128,8 @@ final class FetchReads {
 
     /** Starts to read from an offset, unless that would take the memory of the node's groups. */
     void readAhead(Range range, long topicOffset) {
-        if (range.partition().compaction().filter(CompactionState::isRunning).isEmpty()) {
+        if (!range.partition().mayBeCompacted()
+                || range.partition().compaction().filter(CompactionState::isRunning).isEmpty()) {
             readAhead(range, topicOffset, 1, CompletableFuture.completedStage(null));
         }
     }
