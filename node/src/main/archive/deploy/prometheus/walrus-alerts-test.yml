@@ -293,3 +293,23 @@ tests:
           - exp_labels: {severity: warning, node: "2", limit: "connections"}
             exp_annotations:
               summary: "Node 2 has used more than 80% of the limit connections. 'walrus cluster health' says what to do."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_scrub_overdue{node="1"}', values: 0+0x80}
+      - {series: 'walrus_scrub_overdue{node="2"}', values: 1+0x80}
+      - {series: 'walrus_scrub_damaged_segments_total{node="2"}', values: 0+0x40 1+0x40}
+    alert_rule_test:
+      - {alertname: WalrusScrubOverdue, eval_time: 30m, exp_alerts: []}
+      - alertname: WalrusScrubOverdue
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "Node 2 has not finished a scrub for two intervals, so damage may go unnoticed. See 'walrus cluster scrub --status'."
+      - {alertname: WalrusScrubFoundDamage, eval_time: 30m, exp_alerts: []}
+      - alertname: WalrusScrubFoundDamage
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "2"}
+            exp_annotations:
+              summary: "A scrub has found damage on node 2. Check its disk; 'walrus cluster health' shows any damage that is not repaired."

@@ -139,6 +139,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.node }} has used more than 80% of the limit {{ $labels.limit }}. 'walrus cluster health' says what to do."
+      - alert: WalrusScrubOverdue
+        expr: walrus_scrub_overdue == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} has not finished a scrub for two intervals, so damage may go unnoticed. See 'walrus cluster scrub --status'."
+      - alert: WalrusScrubFoundDamage
+        expr: increase(walrus_scrub_damaged_segments_total[1d]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A scrub has found damage on node {{ $labels.node }}. Check its disk; 'walrus cluster health' shows any damage that is not repaired."
       - alert: WalrusDeadLetters
         expr: walrus_group_dead_letters > 0
         labels: {severity: warning}

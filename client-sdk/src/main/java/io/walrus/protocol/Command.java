@@ -238,6 +238,13 @@ public sealed interface Command extends Request {
         }
     }
 
+    /**
+     * Reports the scrubs of all nodes, which check the stored entries for damage.
+     *
+     * @param starts whether each node first starts a pass, unless one is running
+     */
+    record Scrub(boolean starts) implements Command {}
+
     /** Returns the entry at a place without moving any cursor. */
     record Fetch(String topic, int segment, long offset) implements OnTopic {
         public Fetch {

@@ -521,7 +521,16 @@ public enum Verb {
     PAUSEX(BackupVerbs.PAUSEX),
     LOADP(BackupVerbs.LOADP),
     APPENDZ(BatchVerbs.APPENDZ),
-    READZ(BatchVerbs.READZ);
+    READZ(BatchVerbs.READZ),
+    SCRUB(
+            Command.Scrub.class,
+            Effect.REPEATABLE,
+            Group.CHANGE,
+            Access.ADMIN_ON_ALL,
+            ReplyForm.JSON,
+            "SCRUB <what>",
+            in -> new Command.Scrub(in.either("start", "status")),
+            (scrub, out) -> out.word(scrub.starts() ? "start" : "status"));
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -237,6 +237,7 @@ class RoundTripTest {
                         .as(SetAsideRequest.ReadSetAside::new),
                 Combinators.combine(topic, segment, offset).as(SetAsideRequest.DeleteSetAside::new),
                 small.map(Command.Upgrade::new),
+                Arbitraries.of(true, false).map(Command.Scrub::new),
                 small.map(count -> new LossCommand.GiveUp(LossCommand.ALL, count)),
                 topic.map(BackupCommand.Snapshot::new),
                 Combinators.combine(topic, segment, offset, small).as(BackupCommand.Dump::new),

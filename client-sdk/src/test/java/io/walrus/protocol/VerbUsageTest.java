@@ -33,13 +33,14 @@ class VerbUsageTest {
             case "entries" -> row(Wire.latin("a 16-byte entry."));
             case "records" -> row(RecordFormat.encode(TopicRecord.of("key", "value")));
             case "receipts" -> row(new Receipt(2, 7, 1).write());
-            case "count", "reach" -> Wire.latin("1");
+            case "count", "reach", "compresses" -> Wire.latin("1");
             case "transactional" -> Wire.latin("join:3:shop");
             case "mode" -> Wire.latin("join");
             case "action" -> Wire.latin("hold");
             case "outcome" -> Wire.latin("commit");
             case "by" -> Wire.latin("id");
             case "how" -> Wire.latin("safe");
+            case "what" -> Wire.latin("start");
             case "rule" -> Wire.latin("at-least-once");
             case "settings" -> Wire.latin("segment.ms=3");
             case "retention" -> Wire.latin("unread");

@@ -130,6 +130,10 @@ import java.util.function.Consumer;
  *     starts; 0 for the newest
  * @param compressionRate the maximum number of bytes per second that this node compresses in sealed
  *     segments, or eight times as many while nothing is appended; 0 turns compression off
+ * @param scrubIntervalMillis the time between two scrubs, which check this node's segments for
+ *     damage; 0 scrubs only on request
+ * @param scrubRate the maximum number of bytes per second that a scrub reads on this node, or eight
+ *     times as many while nothing is appended
  */
 public record NodeOptions(
         int nodeId,
@@ -182,7 +186,9 @@ public record NodeOptions(
         boolean bootstrap,
         long kafkaRebalanceDelayMillis,
         int initialFeatureLevel,
-        long compressionRate) {
+        long compressionRate,
+        long scrubIntervalMillis,
+        long scrubRate) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -235,8 +241,118 @@ public record NodeOptions(
         OptionRules.checkZone(zone);
         REBALANCE_RATE.check(rebalanceRate);
         NodeOption.COMPRESSION_RATE.check(compressionRate);
+        OptionRules.checkScrub(scrubIntervalMillis, scrubRate);
         raftTls = raftTls.strip().toLowerCase(Locale.ROOT);
         OptionRules.checkRaftTls(raftTls, tlsCert);
+    }
+
+    /** Creates options in which everything after {@code compressionRate} has its default value. */
+    public NodeOptions(
+            int nodeId,
+            String dataDir,
+            String instanceKey,
+            String clientHost,
+            int clientPort,
+            String raftHost,
+            int raftPort,
+            String raftAdvertiseHost,
+            String clientAdvertise,
+            List<String> join,
+            String clusterSecret,
+            boolean allowInsecure,
+            String fsync,
+            String reads,
+            long segmentEntriesMax,
+            long segmentBytesMax,
+            long monitorMillis,
+            long rpcTimeoutMillis,
+            int frameBytesMax,
+            int connectionsMax,
+            int topicsMax,
+            int inFlightRequestsMax,
+            int inFlightBytesMax,
+            long idleMillis,
+            long frameMillis,
+            long slowReaderMillis,
+            int storageWorkers,
+            String httpHost,
+            int httpPort,
+            int httpConnectionsMax,
+            long httpRequestMillis,
+            boolean httpTls,
+            String tlsCert,
+            String tlsKey,
+            String tlsCa,
+            String tokensFile,
+            int replicas,
+            String storage,
+            long memoryBytesMax,
+            int kafkaPort,
+            String kafkaHost,
+            String kafkaAdvertise,
+            boolean kafkaAutoCreate,
+            int kafkaPartitions,
+            String zone,
+            long rebalanceRate,
+            String raftTls,
+            boolean bootstrap,
+            long kafkaRebalanceDelayMillis,
+            int initialFeatureLevel,
+            long compressionRate) {
+        this(
+                nodeId,
+                dataDir,
+                instanceKey,
+                clientHost,
+                clientPort,
+                raftHost,
+                raftPort,
+                raftAdvertiseHost,
+                clientAdvertise,
+                join,
+                clusterSecret,
+                allowInsecure,
+                fsync,
+                reads,
+                segmentEntriesMax,
+                segmentBytesMax,
+                monitorMillis,
+                rpcTimeoutMillis,
+                frameBytesMax,
+                connectionsMax,
+                topicsMax,
+                inFlightRequestsMax,
+                inFlightBytesMax,
+                idleMillis,
+                frameMillis,
+                slowReaderMillis,
+                storageWorkers,
+                httpHost,
+                httpPort,
+                httpConnectionsMax,
+                httpRequestMillis,
+                httpTls,
+                tlsCert,
+                tlsKey,
+                tlsCa,
+                tokensFile,
+                replicas,
+                storage,
+                memoryBytesMax,
+                kafkaPort,
+                kafkaHost,
+                kafkaAdvertise,
+                kafkaAutoCreate,
+                kafkaPartitions,
+                zone,
+                rebalanceRate,
+                raftTls,
+                bootstrap,
+                kafkaRebalanceDelayMillis,
+                initialFeatureLevel,
+                compressionRate,
+                (long) NodeOption.SCRUB_INTERVAL_MILLIS.byDefault(),
+                (long) NodeOption.SCRUB_RATE.byDefault());
     }
 
     /** Creates options in which everything after {@code bootstrap} has its default value. */
@@ -647,5 +763,7 @@ public record NodeOptions(
         public long kafkaRebalanceDelayMillis;
         public int initialFeatureLevel;
         public long compressionRate;
+        public long scrubIntervalMillis;
+        public long scrubRate;
     }
 }

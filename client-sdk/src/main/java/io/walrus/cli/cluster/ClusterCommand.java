@@ -14,7 +14,8 @@ import picocli.CommandLine;
 /** {@code walrus cluster …}: how the cluster stands. */
 @CommandLine.Command(
         name = "cluster",
-        description = "Inspect the cluster, set its defaults, upgrade it, and give up lost data.",
+        description =
+                "Inspect the cluster, set its defaults, scrub or upgrade it, and give up lost data.",
         subcommands = {
             ClusterInfoCommand.class,
             ClusterHealthCommand.class,
@@ -22,6 +23,7 @@ import picocli.CommandLine;
             ClusterLeasesCommand.class,
             ClusterReplicasCommand.class,
             ClusterRetentionCommand.class,
+            ClusterScrubCommand.class,
             ClusterUpgradeCommand.class,
             ClusterAcceptLossCommand.class
         })

@@ -1,6 +1,7 @@
 package io.walrus.it.simulation;
 
 import io.walrus.node.routing.peer.PeerTransport;
+import io.walrus.node.segment.scrub.ScrubOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +25,9 @@ final class Cluster {
      * the first.
      */
     boolean servesWholeTopics;
+
+    /** Applies to the nodes that start from now on. */
+    ScrubOptions scrubbing = ScrubOptions.DEFAULTS;
 
     Cluster(Timeline time, Setup setup) {
         this(time, setup, Setup.REPLICAS);

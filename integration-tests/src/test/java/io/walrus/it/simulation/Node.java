@@ -215,7 +215,8 @@ final class Node {
                         memory,
                         machine.balance(),
                         () -> machine.usage(store.stats().bytesOnDisk()),
-                        cluster.setup.rewriting().cleaning());
+                        cluster.setup.rewriting().cleaning(),
+                        cluster.scrubbing);
         health =
                 new NodeHealthCheck(
                         cluster, member, new HealthCheck.Parts(plane, store, peers, memory));

@@ -4,6 +4,7 @@ import io.walrus.it.history.Defect;
 import io.walrus.it.history.HistoryChecker;
 import io.walrus.it.history.Violation;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -52,6 +53,7 @@ final class Simulation {
     private Simulation(Timeline time, boolean hasBackups) {
         this.time = time;
         this.cluster = new Cluster(time, Setup.choose(time));
+        cluster.scrubbing = new ScrubOptions(time.oneOf(List.of(0, 2_000, 10_000)), 2 << 20);
         this.clients = new Clients(cluster);
         this.backups =
                 hasBackups && !cluster.setup.mayLoseWrites()

@@ -37,6 +37,7 @@ import io.walrus.node.security.SecurityFiles;
 import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
+import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StorageVerticle;
@@ -472,7 +473,8 @@ public final class NodeWiring {
                 memory,
                 balance,
                 () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()),
-                CleanerOptions.DEFAULTS);
+                CleanerOptions.DEFAULTS,
+                new ScrubOptions(options.scrubIntervalMillis(), options.scrubRate()));
     }
 
     /** Runs before the routing's first check, so that a stop during that check hands over too. */

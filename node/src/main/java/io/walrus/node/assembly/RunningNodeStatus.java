@@ -26,6 +26,7 @@ import io.walrus.node.observe.status.TopicCensus;
 import io.walrus.node.operation.transaction.TransactionReport;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.segment.compaction.CleanerReport;
+import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
@@ -236,6 +237,13 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     @Override
     public RebalanceReport rebalancing() {
         return wiring.dataPlane().map(DataPlaneWiring::rebalancing).orElse(RebalanceReport.IDLE);
+    }
+
+    @Override
+    public Scrubber.Totals scrubs() {
+        return wiring.dataPlane()
+                .map(plane -> plane.scrubber().totals())
+                .orElse(Scrubber.Totals.NONE);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.walrus.node.command;
 import io.walrus.node.assembly.options.NodeOption;
 import io.walrus.node.assembly.options.OptionValues;
 import io.walrus.text.ByteSize;
+import io.walrus.text.TimeSpan;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +55,11 @@ final class OptionFlags implements IModelTransformer {
                             .converters(OptionFlags::bytes)
                             .paramLabel(option.valueLabel())
                             .build();
+            case MILLIS ->
+                    flag.type(Long.class)
+                            .converters(OptionFlags::millis)
+                            .paramLabel(option.valueLabel())
+                            .build();
             default ->
                     flag.type(option.byDefault().getClass())
                             .paramLabel(option.valueLabel())
@@ -67,6 +73,19 @@ final class OptionFlags implements IModelTransformer {
                         () ->
                                 new TypeConversionException(
                                         "expected a size such as 32MiB, got '%s'".formatted(text)));
+    }
+
+    private static long millis(String text) {
+        try {
+            return Long.parseLong(text);
+        } catch (NumberFormatException mayHaveAUnit) {
+            String problem =
+                    "expected milliseconds or a duration such as 30s or 7d, got '%s'"
+                            .formatted(text);
+            return TimeSpan.parse(text)
+                    .orElseThrow(() -> new TypeConversionException(problem))
+                    .toMillis();
+        }
     }
 
     static OptionValues given(CommandSpec command) {

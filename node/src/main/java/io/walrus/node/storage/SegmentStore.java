@@ -99,6 +99,7 @@ public final class SegmentStore {
     private SegmentSizes sizes;
     private SegmentReads reads;
     private SetAsideCopies setAside;
+    private ScrubStore scrubs;
 
     /**
      * @param gate asked at each write and before each ack
@@ -214,6 +215,7 @@ public final class SegmentStore {
                         new WarmRanges(scheduler::nanoTime),
                         damaged);
         this.sizes = new SegmentSizes(wal, stored, replicas);
+        this.scrubs = new ScrubStore(wal, packed, replicas);
         this.setAside = new SetAsideCopies(wal, stored, this);
     }
 
@@ -320,6 +322,10 @@ public final class SegmentStore {
     /** The copies with entries that the cluster has lost. */
     public SetAsideCopies setAside() {
         return setAside;
+    }
+
+    public ScrubStore scrubs() {
+        return scrubs;
     }
 
     /** What opening the engine found and cut. */

@@ -16,6 +16,7 @@ import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
+import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
@@ -65,7 +66,8 @@ public final class OneRouter implements AutoCloseable {
                         new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
                         BalanceOptions.OFF,
                         () -> new DiskUsage(0, 0, 0),
-                        CleanerOptions.DEFAULTS);
+                        CleanerOptions.DEFAULTS,
+                        ScrubOptions.DEFAULTS);
         router = plane.router();
         maintenance = plane.maintenance();
     }

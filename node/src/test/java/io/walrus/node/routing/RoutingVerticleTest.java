@@ -23,6 +23,7 @@ import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
+import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.NodeMemory;
@@ -181,7 +182,8 @@ class RoutingVerticleTest {
                 new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
                 BalanceOptions.OFF,
                 () -> new DiskUsage(0, 0, 0),
-                CleanerOptions.DEFAULTS);
+                CleanerOptions.DEFAULTS,
+                ScrubOptions.DEFAULTS);
     }
 
     private static Future<Reply> ask(RoutingVerticle routing, Command command) {

@@ -18,6 +18,7 @@ import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
+import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.producer.AppendRequest;
@@ -105,7 +106,8 @@ class ViewCostTest {
                 new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
                 BalanceOptions.OFF,
                 () -> new DiskUsage(0, 0, 0),
-                CleanerOptions.DEFAULTS);
+                CleanerOptions.DEFAULTS,
+                ScrubOptions.DEFAULTS);
     }
 
     private static double tickMicros(Maintenance maintenance) {

@@ -22,6 +22,7 @@ import io.walrus.node.adapter.verb.ReadHandlers;
 import io.walrus.node.adapter.verb.ReplicaHandlers;
 import io.walrus.node.adapter.verb.RequestHandlers;
 import io.walrus.node.adapter.verb.RetentionHandlers;
+import io.walrus.node.adapter.verb.ScrubHandlers;
 import io.walrus.node.adapter.verb.SetAsideHandlers;
 import io.walrus.node.adapter.verb.SharedCursorHandlers;
 import io.walrus.node.adapter.verb.TopicHandlers;
@@ -89,6 +90,8 @@ import io.walrus.node.segment.retention.RecentSkips;
 import io.walrus.node.segment.retention.RetentionMonitor;
 import io.walrus.node.segment.retention.SegmentRemoval;
 import io.walrus.node.segment.retention.TopicSizes;
+import io.walrus.node.segment.scrub.ScrubOptions;
+import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
@@ -137,6 +140,7 @@ public final class DataPlaneWiring {
     private final Rebalancer rebalancer;
     private final SegmentPacker packer;
     private final Cleaner cleaner;
+    private final Scrubber scrubber;
     private final RoutedDataPlane.Operations operations;
     private final WaitHandlers waits;
     private final RequestHandlers handlers;
@@ -167,7 +171,8 @@ public final class DataPlaneWiring {
             NodeMemory memory,
             BalanceOptions balance,
             Supplier<DiskUsage> disk,
-            CleanerOptions cleaning) {
+            CleanerOptions cleaning,
+            ScrubOptions scrubbing) {
         this.metadata = metadata;
         this.store = store;
         this.stalls = new Stalls(scheduler);
@@ -274,6 +279,7 @@ public final class DataPlaneWiring {
                         scheduler,
                         memory.budget(NodeMemory.Use.READ_AHEAD),
                         load);
+        this.scrubber = new Scrubber(self, metadata, store, scheduler, load, scrubbing);
         var removal = new SegmentRemoval(metadata, appends::saveProducersBefore, scheduler);
         var retention =
                 new RetentionMonitor(
@@ -373,6 +379,7 @@ public final class DataPlaneWiring {
                 new RetentionHandlers(metadata, changes, retention, operations.removals(), sizes),
                 new Previews(metadata, handlers, dataPlane, cleaner::preview, scheduler),
                 new ReplicaHandlers(replication.requests(), waiters, watches),
+                new ScrubHandlers(metadata, peers, scrubber, scheduler),
                 new SetAsideHandlers(metadata, store.setAside()),
                 new BackupHandlers(
                         new BackupReads(
@@ -419,7 +426,8 @@ public final class DataPlaneWiring {
                                 new UnreplicatedSegments(self, metadata, rollover),
                                 new CursorRepair(metadata, store.cursors(), dataPlane),
                                 rebalancer,
-                                packer),
+                                packer,
+                                scrubber),
                         new Maintenance.Requests(
                                 appends,
                                 waiters,
@@ -521,6 +529,10 @@ public final class DataPlaneWiring {
     /** Compacts the partitions that fall to this node. */
     public Cleaner cleaner() {
         return cleaner;
+    }
+
+    public Scrubber scrubber() {
+        return scrubber;
     }
 
     public CoordinatorRuntime coordinators() {

@@ -24,6 +24,7 @@ import io.walrus.node.segment.replica.Replication;
 import io.walrus.node.segment.replica.SegmentPacker;
 import io.walrus.node.segment.replica.UnreplicatedSegments;
 import io.walrus.node.segment.retention.RetentionMonitor;
+import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.Ticker;
@@ -63,7 +64,8 @@ public final class Maintenance {
             UnreplicatedSegments unreplicated,
             CursorRepair cursors,
             Rebalancer rebalancer,
-            SegmentPacker packer) {}
+            SegmentPacker packer,
+            Scrubber scrubber) {}
 
     /** The parts in which requests wait. */
     public record Requests(
@@ -234,6 +236,7 @@ public final class Maintenance {
         segments.cleaner().monitor();
         requests.groups().monitor();
         copies.rebalancer().monitor();
+        copies.scrubber().monitor();
     }
 
     /**
@@ -278,6 +281,7 @@ public final class Maintenance {
         segments.cleaner().stop();
         copies.rebalancer().stop();
         copies.packer().stop();
+        copies.scrubber().stop();
         copies.cursors().stop();
         copies.replication().stop();
     }

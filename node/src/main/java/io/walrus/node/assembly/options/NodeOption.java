@@ -1,6 +1,8 @@
 package io.walrus.node.assembly.options;
 
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.text.TimeSpan;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
@@ -303,6 +305,20 @@ public enum NodeOption {
                             Long.MAX_VALUE,
                             "0 (off) or more bytes per second")
                     .flag("SIZE", "--compression-rate")),
+    SCRUB_INTERVAL_MILLIS(
+            row(
+                            "scrubIntervalMillis",
+                            Kind.MILLIS,
+                            Duration.ofDays(7).toMillis(),
+                            "Time between two scrubs, which check this node's segments for damage; 0 scrubs only on request")
+                    .flag("TIME", "--scrub-interval")),
+    SCRUB_RATE(
+            row(
+                            "scrubRate",
+                            Kind.BYTES,
+                            8L << 20,
+                            "Maximum amount of data per second that a scrub reads on this node, or eight times as much while nothing is appended")
+                    .flag("SIZE", "--scrub-rate")),
     SEGMENT_ENTRIES_MAX(
             row(
                             "segmentEntriesMax",
@@ -443,12 +459,19 @@ public enum NodeOption {
         }
         return switch (row.kind) {
             case NUMBER -> String.format(Locale.ROOT, "%,d", row.byDefault);
-            case MILLIS -> String.format(Locale.ROOT, "%,d ms", row.byDefault);
+            case MILLIS -> shownMillis(((Number) row.byDefault).longValue());
             case BYTES -> shownBytes(((Number) row.byDefault).longValue());
             case PORT -> row.byDefault.equals(-1) ? "none" : row.byDefault.toString();
             case TEXT, PATH -> row.byDefault.toString();
             case SWITCH, LIST -> "";
         };
+    }
+
+    private static String shownMillis(long millis) {
+        Duration span = Duration.ofMillis(millis);
+        return span.toDays() > 0
+                ? TimeSpan.text(span)
+                : String.format(Locale.ROOT, "%,d ms", millis);
     }
 
     private static String shownBytes(long bytes) {

@@ -81,6 +81,20 @@ public final class OptionRules {
         }
     }
 
+    /** A smaller number probably lacks its unit. */
+    public static void checkScrub(long millis, long bytesPerSecond) {
+        if (bytesPerSecond < 64 << 10) {
+            throw new IllegalArgumentException(
+                    "scrub rate must be at least 64 KiB per second, got %d bytes; to turn scrubs off, use --scrub-interval 0"
+                            .formatted(bytesPerSecond));
+        }
+        if (millis != 0 && millis < 1_000) {
+            throw new IllegalArgumentException(
+                    "scrub interval must be 0 (off) or at least a second, such as 7d, got %d ms"
+                            .formatted(millis));
+        }
+    }
+
     /** Printed options may be saved as a configuration file, and everyone knows the placeholder. */
     public static void checkSecret(String clusterSecret) {
         if (clusterSecret.equals(HIDDEN_SECRET)) {

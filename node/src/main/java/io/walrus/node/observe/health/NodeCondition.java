@@ -23,7 +23,7 @@ import java.util.Set;
  * @param featureLevel the highest level that it supports; 0 if that is not known
  * @param waitingForUpgrade its background work that needs a higher level
  * @param setAsideSegments the number of segments of which it has set entries aside
- * @param warnings a sentence for each limit that it has nearly reached
+ * @param warnings a sentence for each limit that it has nearly reached, and for an overdue scrub
  */
 public record NodeCondition(
         int id,

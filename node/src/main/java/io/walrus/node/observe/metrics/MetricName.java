@@ -295,6 +295,26 @@ enum MetricName {
             Type.COUNTER,
             "",
             "Extra replicas, on any node, that this node has removed"),
+    SCRUB_AGE(
+            "scrub.age",
+            Type.GAUGE,
+            "seconds",
+            "Time since this node last finished a scrub, or since it began its first"),
+    SCRUB_OVERDUE(
+            "scrub.overdue",
+            Type.GAUGE,
+            "",
+            "1 if this node has not finished a scrub for two intervals"),
+    SCRUB_READ(
+            "scrub.read",
+            Type.COUNTER,
+            "bytes",
+            "Stored data that scrubs have verified on this node"),
+    SCRUB_DAMAGED_SEGMENTS(
+            "scrub.damaged.segments",
+            Type.COUNTER,
+            "",
+            "Damaged segments that scrubs have found on this node"),
     CLOCK_SKEW(
             "clock.skew",
             Type.GAUGE,

@@ -120,6 +120,7 @@ public final class NodeMetrics implements StorageObserver {
         registerCluster();
         registerReplicas();
         registerRebalancing();
+        registerScrubs();
         registerDoors();
         registerSecurity();
         registerMemory();
@@ -236,6 +237,13 @@ public final class NodeMetrics implements StorageObserver {
         count(MetricName.REBALANCE_MOVED_SEGMENTS, node -> node.rebalancing().movedSegments());
         count(MetricName.REBALANCE_LEADER_TRANSFERS, node -> node.rebalancing().leaderTransfers());
         count(MetricName.REBALANCE_DROPPED_REPLICAS, node -> node.rebalancing().droppedReplicas());
+    }
+
+    private void registerScrubs() {
+        gauge(MetricName.SCRUB_AGE, node -> node.scrubs().ageMillis() / 1e3);
+        gauge(MetricName.SCRUB_OVERDUE, node -> node.scrubs().isOverdue() ? 1 : 0);
+        count(MetricName.SCRUB_READ, node -> node.scrubs().bytes());
+        count(MetricName.SCRUB_DAMAGED_SEGMENTS, node -> node.scrubs().damagedSegments());
     }
 
     private void registerDoors() {

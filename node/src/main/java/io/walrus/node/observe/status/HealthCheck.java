@@ -163,6 +163,7 @@ public final class HealthCheck {
                 warnings.add(usage.warning(self.id()));
             }
         }
+        parts.plane().scrubber().warning().ifPresent(warnings::add);
         return new NodeCondition(
                 self.id(),
                 self.metadataLeader(),

@@ -11,6 +11,7 @@ import io.walrus.node.observe.health.SecurityState;
 import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.operation.transaction.TransactionReport;
 import io.walrus.node.segment.compaction.CleanerReport;
+import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackReport;
@@ -89,6 +90,10 @@ public interface NodeStatus {
     /** This node's progress in rebalancing. */
     default RebalanceReport rebalancing() {
         return RebalanceReport.IDLE;
+    }
+
+    default Scrubber.Totals scrubs() {
+        return Scrubber.Totals.NONE;
     }
 
     /** What this node has compressed since it started. */

@@ -50,7 +50,8 @@ public enum Lane {
         Command command = request.unpinned();
         return switch (command.verb()) {
             case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
-            case OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD -> DIRECT;
+            case SCRUB, OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD ->
+                    DIRECT;
             case READGEN, DUMPX, LOADX, LOADP, PAUSE, PAUSEX, TXOPEN, TXREAD, READZ -> DIRECT;
             case CURSCALL -> CURSOR;
             case TXMARK -> MARKER;

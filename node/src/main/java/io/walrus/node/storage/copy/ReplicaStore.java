@@ -258,7 +258,8 @@ public final class ReplicaStore {
         }
     }
 
-    private void foundDamage(StoredSegment segment, long offset) {
+    /** Records damage, and has it repaired. */
+    public void foundDamage(StoredSegment segment, long offset) {
         damage.add(segment, offset);
         whenDamaged.accept(segment);
     }

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
  * Which segments on this node are known to be damaged, and at which offsets. Damage is found when
- * the log opens and when an entry is read.
+ * the log opens, when an entry is read, and by a scrub.
  *
  * <p>A damaged copy is replaced by deleting it and copying it again. In between it looks like a
  * healthy replica that never received the entries, so a recovery could seal the segment without
@@ -26,6 +26,9 @@ public final class DamageRecord {
 
     /** Further damage in the same segment is found again after the first has been dealt with. */
     private static final int OFFSETS_MAX = 4_096;
+
+    /** Damage of which no entry is known. A recovery must not give up entries that it can read. */
+    public static final long UNKNOWN_OFFSET = -1;
 
     private final Wal wal;
     private final Map<StoredSegment, SortedSet<Long>> offsets = new ConcurrentHashMap<>();
@@ -60,7 +63,7 @@ public final class DamageRecord {
 
     /** The unreadable offsets that are known, in order. */
     public List<Long> offsets(StoredSegment segment) {
-        return List.copyOf(offsets.getOrDefault(segment, Collections.emptySortedSet()));
+        return List.copyOf(offsets.getOrDefault(segment, Collections.emptySortedSet()).tailSet(0L));
     }
 
     public List<StoredSegment> segments() {

@@ -30,6 +30,9 @@ public final class SegmentStreams {
     /** Start of the names of segments as they were written. */
     public static final String WRITTEN_PREFIX = "e.";
 
+    /** The stream with the progress of the node's scrub. It belongs to no topic. */
+    public static final String SCRUB = "s.scrub";
+
     private static final String PACKED_PREFIX = "p.";
     private static final String DESCRIPTION_PREFIX = "d.";
     private static final String MARKER_PREFIX = "r.";

@@ -1,0 +1,75 @@
+package io.walrus.node.segment.scrub;
+
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import io.walrus.node.task.ClusterClock;
+import io.walrus.report.ReportJson;
+import java.util.Optional;
+
+/**
+ * A node's running pass and its last full one, which it saves as JSON. The times are those of
+ * {@link ClusterClock#monotonicMillis} in memory, and those of the wall clock on disk. A wrong
+ * clock therefore matters only at a restart.
+ *
+ * @param startedMillis when the running pass started
+ * @param finishedMillis when the last pass finished
+ */
+record ScrubProgress(
+        Optional<ScrubPass> running,
+        long startedMillis,
+        Optional<ScrubPass> last,
+        long finishedMillis) {
+
+    static final ScrubProgress NONE = new ScrubProgress(Optional.empty(), 0, Optional.empty(), 0);
+
+    /** Forgets a pass that is dated in the future, since it could postpone the next for years. */
+    static ScrubProgress decode(String json, ClusterClock clock) {
+        ScrubProgress saved;
+        try {
+            saved = ReportJson.read(new JsonObject(json), ScrubProgress.class);
+        } catch (DecodeException malformed) {
+            return NONE;
+        }
+        long now = clock.monotonicMillis();
+        long shift = now - clock.wallMillis();
+        boolean isPast = saved.finishedMillis + shift <= now + ClusterClock.TOLERANCE_MILLIS;
+        return new ScrubProgress(
+                saved.running,
+                Math.min(now, saved.startedMillis + shift),
+                isPast ? saved.last : Optional.empty(),
+                Math.min(now, saved.finishedMillis + shift));
+    }
+
+    String encode(ClusterClock clock) {
+        long shift = clock.wallMillis() - clock.monotonicMillis();
+        var dated = new ScrubProgress(running, startedMillis + shift, last, finishedMillis + shift);
+        return ReportJson.write(dated).encode();
+    }
+
+    ScrubProgress started(ScrubPass pass, long nowMillis) {
+        return new ScrubProgress(Optional.of(pass), nowMillis, last, finishedMillis);
+    }
+
+    ScrubProgress advanced(ScrubPass pass) {
+        return started(pass, startedMillis);
+    }
+
+    ScrubProgress finished(long nowMillis) {
+        return new ScrubProgress(Optional.empty(), startedMillis, running, nowMillis);
+    }
+
+    /**
+     * The age of the last full pass. Before there is one, it counts from the start of the first.
+     */
+    long ageMillis(long nowMillis) {
+        if (last.isPresent()) {
+            return nowMillis - finishedMillis;
+        }
+        return running.isPresent() ? nowMillis - startedMillis : nowMillis;
+    }
+
+    boolean hasFoundDamage() {
+        return running.map(ScrubPass::damagedSegments).orElse(0L) > 0
+                || last.map(ScrubPass::damagedSegments).orElse(0L) > 0;
+    }
+}

@@ -1,0 +1,266 @@
+package io.walrus.node.segment.scrub;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.replica.AppendLoad;
+import io.walrus.node.segment.replica.Throttle;
+import io.walrus.node.storage.ScrubStore.Piece;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SerialTask;
+import io.walrus.report.ScrubReport;
+import io.walrus.text.ByteSize;
+import io.walrus.text.TimeSpan;
+import io.walrus.wal.WalException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Periodically verifies every segment of which this node is a replica, at a limited rate. Damage is
+ * then repaired as if a reader had found it.
+ *
+ * <p>Any thread may call; nothing blocks. The steps run on one storage worker at a time, and own
+ * the fields that are not thread-safe.
+ */
+public final class Scrubber {
+
+    /** The values of the metrics. The counts begin when the node starts. */
+    public record Totals(long ageMillis, boolean isOverdue, long bytes, long damagedSegments) {
+
+        public static final Totals NONE = new Totals(0, false, 0, 0);
+    }
+
+    private static final System.Logger LOG = System.getLogger(Scrubber.class.getName());
+
+    private static final int PIECE_BYTES = 256 << 10;
+
+    /** What a segment costs however small it is, because its file has to be opened. */
+    private static final int SEGMENT_BYTES_MIN = 32 << 10;
+
+    private static final int IDLE_SPEEDUP = 8;
+
+    /** A node that has just started has more urgent work than a new pass. */
+    private static final long START_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+    private static final long SAVE_MILLIS = TimeUnit.MINUTES.toMillis(1);
+    private static final long RETRY_MILLIS = 10_000;
+
+    private final LeaseHolder self;
+    private final MetadataService metadata;
+    private final SegmentStore store;
+    private final Scheduler scheduler;
+    private final AppendLoad load;
+    private final long intervalMillis;
+    private final Throttle throttle;
+    private final SerialTask steps = new SerialTask(this::nextStep);
+    private final FailureLog readFailures = new FailureLog(() -> "scrubbing a segment");
+    private final FailureLog saveFailures = new FailureLog(() -> "saving the scrub's progress");
+    private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong damagedSegments = new AtomicLong();
+
+    private volatile ScrubProgress progress;
+
+    /** Cleared only once {@link #progress} shows the pass, so that no report misses it. */
+    private volatile boolean isRequested;
+
+    /** A restart forgets the damage that was not repaired, so a new pass has to find it again. */
+    private volatile boolean mayHaveForgottenDamage;
+
+    private volatile boolean isStopped;
+    private long savedMillis;
+
+    public Scrubber(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            Scheduler scheduler,
+            AppendLoad load,
+            ScrubOptions options) {
+        this.self = self;
+        this.metadata = metadata;
+        this.store = store;
+        this.scheduler = scheduler;
+        this.load = load;
+        this.intervalMillis = options.intervalMillis();
+        this.throttle = new Throttle(scheduler, options.bytesPerSecond());
+        this.progress =
+                store.scrubs()
+                        .savedAtStart()
+                        .map(json -> ScrubProgress.decode(json, store.clock()))
+                        .orElse(ScrubProgress.NONE);
+        this.mayHaveForgottenDamage = progress.hasFoundDamage();
+    }
+
+    /** Periodically: starts a pass that is due, or resumes the one that a restart interrupted. */
+    public void monitor() {
+        if (progress.running().isPresent() || isDue()) {
+            steps.request();
+        }
+    }
+
+    /** Starts a pass, unless one is running. */
+    public void start() {
+        if (progress.running().isEmpty()) {
+            isRequested = true;
+        }
+        steps.request();
+    }
+
+    public void stop() {
+        isStopped = true;
+    }
+
+    public ScrubReport.Node report() {
+        Optional<ScrubReport.Pass> requested =
+                isRequested
+                        ? Optional.of(new ScrubReport.Pass(0, 0, 0, 0, 0, ""))
+                        : Optional.empty();
+        ScrubProgress known = progress;
+        long now = nowMillis();
+        return new ScrubReport.Node(
+                self.nodeId(),
+                Optional.empty(),
+                intervalMillis,
+                isOverdue(),
+                known.running()
+                        .map(pass -> pass.report(now - known.startedMillis(), false))
+                        .or(() -> requested),
+                known.last().map(pass -> pass.report(now - known.finishedMillis(), true)));
+    }
+
+    public Totals totals() {
+        return new Totals(ageMillis(), isOverdue(), bytes.get(), damagedSegments.get());
+    }
+
+    /** Returns a note for the cluster's health if the scrub is overdue. */
+    public Optional<String> warning() {
+        if (!isOverdue()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "Node %d has not finished a scrub for more than %s, so damage may go unnoticed. See 'walrus cluster scrub --status', and raise --scrub-rate if a pass takes too long."
+                        .formatted(
+                                self.nodeId(),
+                                TimeSpan.text(Duration.ofMillis(2 * intervalMillis))));
+    }
+
+    private boolean isDue() {
+        return intervalMillis > 0
+                && nowMillis() >= Math.min(intervalMillis, START_MILLIS)
+                && (progress.last().isEmpty()
+                        || mayHaveForgottenDamage
+                        || ageMillis() >= intervalMillis);
+    }
+
+    private boolean isOverdue() {
+        return intervalMillis > 0 && ageMillis() / 2 > intervalMillis;
+    }
+
+    private CompletionStage<?> nextStep() {
+        if (isStopped || !(isRequested || progress.running().isPresent() || isDue())) {
+            return CompletableFuture.completedStage(null);
+        }
+        CompletionStage<Long> step = store.onWorker(this::step);
+        steps.request();
+        return step.thenCompose(cost -> throttle.after(load.isIdle() ? cost / IDLE_SPEEDUP : cost))
+                .exceptionallyCompose(this::pauseAfter);
+    }
+
+    private CompletionStage<Void> pauseAfter(Throwable failure) {
+        if (!isStopped) {
+            readFailures.failed(Refusals.of(failure).message());
+        }
+        return scheduler.delay(RETRY_MILLIS);
+    }
+
+    /** Returns the number of bytes to charge. */
+    private long step() {
+        ClusterMetadata view = metadata.view();
+        if (progress.running().isEmpty()) {
+            progress = progress.started(ScrubPass.start(view, self), nowMillis());
+            mayHaveForgottenDamage = false;
+            save();
+        } else if (nowMillis() - savedMillis >= SAVE_MILLIS) {
+            save();
+        }
+        isRequested = false;
+        ScrubPass pass = progress.running().orElseThrow();
+        Optional<ScrubPass.Place> place = pass.next(view, self);
+        if (place.isEmpty()) {
+            finish(pass);
+            return 0;
+        }
+        Piece piece = verify(pass, place.get(), view);
+        return Math.max(piece.bytes(), piece.rest().isEmpty() ? SEGMENT_BYTES_MIN : PIECE_BYTES);
+    }
+
+    private Piece verify(ScrubPass pass, ScrubPass.Place at, ClusterMetadata view) {
+        var segment = StoredSegment.of(view.topic(at.topic()).orElseThrow(), at.segment());
+        OptionalLong count = segment.knownIn(view).map(SegmentMetadata::count).orElseThrow();
+        Piece piece =
+                isDamaged(segment, count)
+                        ? Piece.DAMAGED
+                        : store.scrubs().verify(segment, at.rest(), PIECE_BYTES);
+        readFailures.succeeded();
+        bytes.addAndGet(piece.bytes());
+        progress = progress.advanced(pass.after(at, segment, piece));
+        if (piece.isDamaged()) {
+            damagedSegments.incrementAndGet();
+            save();
+        }
+        return piece;
+    }
+
+    /**
+     * Whether the copy is short or known to be damaged, in which case its repair is already under
+     * way. The view is read last, because a copy is deleted only after the view has dropped it.
+     */
+    private boolean isDamaged(StoredSegment segment, OptionalLong count) {
+        return (store.replicas().isDamaged(segment)
+                        || store.replicas().count(segment) < count.orElse(0))
+                && segment.isAt(self.nodeId(), self.storeId(), metadata.view());
+    }
+
+    private void finish(ScrubPass pass) {
+        progress = progress.finished(nowMillis());
+        save();
+        LOG.log(
+                System.Logger.Level.INFO,
+                "finished a scrub of {0}; segments checked: {1}, damaged: {2}",
+                ByteSize.text(pass.bytes()),
+                pass.segments(),
+                pass.damagedSegments());
+    }
+
+    /** A node that cannot write still scrubs. */
+    private void save() {
+        savedMillis = nowMillis();
+        if (isStopped || store.writeFault().isPresent()) {
+            return;
+        }
+        try {
+            store.scrubs().save(progress.encode(store.clock()));
+            saveFailures.succeeded();
+        } catch (WalException refused) {
+            saveFailures.failed(Refusals.of(refused).message());
+        }
+    }
+
+    private long ageMillis() {
+        return progress.ageMillis(nowMillis());
+    }
+
+    private long nowMillis() {
+        return store.clock().monotonicMillis();
+    }
+}
