@@ -218,9 +218,9 @@ public final class DataPlaneWiring {
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
         var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, store.writers());
         this.coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
-        coordinators.reportTo(limits);
         limits.watch(Limit.PRODUCER_MEMORY, store.producerMemory()::usedRatio);
-        limits.watch(Limit.TOPICS, changes::usedRatio);
+        limits.watch(coordinators::measure);
+        limits.watch(changes::measure);
         this.transactions =
                 new Transactions(
                         new TransactionLinks(router, participants, partitionTransactions::status),
@@ -327,6 +327,7 @@ public final class DataPlaneWiring {
                         router.failing(),
                         waiters,
                         scheduler);
+        limits.watch(Limit.WAITING_READS, longPolls::usedRatio);
         var delegations =
                 new Delegations(
                         metadata,
@@ -360,13 +361,14 @@ public final class DataPlaneWiring {
                 new SharedCursorHandlers(cursors, new CursorSkip(metadata, cursors, reads, bounds)),
                 new NamedCursorHandlers(named, delegations),
                 new GroupHandlers(
-                        metadata,
-                        groups,
-                        operations.groups(),
-                        waiters,
-                        watches,
-                        handlers,
-                        clockNanos),
+                                metadata,
+                                groups,
+                                operations.groups(),
+                                waiters,
+                                watches,
+                                handlers,
+                                clockNanos)
+                        .watchedBy(limits),
                 new CommitHandlers(operations.kafka()),
                 new TransactionHandlers(
                         transactions,

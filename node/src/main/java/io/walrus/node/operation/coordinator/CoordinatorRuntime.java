@@ -9,7 +9,6 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.operation.topic.StateReplicas;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Limit;
-import io.walrus.node.task.Limits;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.TopicFailure;
@@ -92,10 +91,6 @@ public final class CoordinatorRuntime {
             usages.add(Limit.GROUP_MEMORY, kind.memory.usedRatio());
             kind.loaded().forEach(coordinator -> coordinator.measure(usages));
         }
-    }
-
-    public void reportTo(Limits limits) {
-        limits.watch(this::measure);
     }
 
     /** Ends the background work of all terms. */

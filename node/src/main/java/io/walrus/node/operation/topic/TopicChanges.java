@@ -20,6 +20,8 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.replica.UnreplicatedSegments;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.ErrorCode;
@@ -306,8 +308,18 @@ public final class TopicChanges {
         return metadata.view().topic(topic).isPresent();
     }
 
-    /** The share of {@code topicsMax} that the cluster has. */
-    public double usedRatio() {
-        return (double) TopicKind.countedIn(metadata.view()) / topicsMax;
+    /** Adds the use of the limits on topics and their named cursors. */
+    public void measure(Usages usages) {
+        ClusterMetadata view = metadata.view();
+        usages.add(Limit.TOPICS, (double) TopicKind.countedIn(view) / topicsMax);
+        for (TopicMetadata topic : view.topics().values()) {
+            int cursors = topic.namedCursors().size();
+            if (cursors > 0 && !topic.isInternal()) {
+                usages.add(
+                        Limit.NAMED_CURSORS,
+                        (double) cursors / ClusterMetadata.NAMED_CURSORS_MAX,
+                        topic.name());
+            }
+        }
     }
 }
