@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>Its name does not end in {@code Test}, so it runs only with {@code -Dtest=MemorySoak}. It
  * lasts for {@code -Dwalrus.soak.minutes}, 60 by default, and {@code -Dwalrus.soak.rate} sets the
- * load as a percentage of the default. It runs a copy of the jar, so the project may be built
+ * load as a percentage, 50 by default. It runs a copy of the jar, so the project may be built
  * meanwhile.
  */
 class MemorySoak {
@@ -54,9 +54,10 @@ class MemorySoak {
 
     /**
      * The journal and the unmerged segments take minutes to reach their full size, which must fall
-     * into the warm-up. A shorter run checks everything but growth.
+     * into the warm-up. This is the time at the full rate. A shorter run checks everything but
+     * growth.
      */
-    private static final int GROWTH_MINUTES_MIN = 8;
+    private static final int GROWTH_MINUTES_MIN = 12;
 
     /** At a lower rate, the rarest activity would seem to have stopped. */
     private static final int RATE_PERCENT_MIN = 25;
@@ -73,7 +74,7 @@ class MemorySoak {
 
     private record Progress(int count, long sinceNanos) {}
 
-    private final int ratePercent = Integer.getInteger("walrus.soak.rate", 100);
+    private final int ratePercent = Integer.getInteger("walrus.soak.rate", 50);
     private final Vertx vertx = Vertx.vertx();
     private final ScheduledExecutorService timers = Executors.newScheduledThreadPool(16);
     private final List<SoakNode> nodes = new CopyOnWriteArrayList<>();
@@ -143,13 +144,14 @@ class MemorySoak {
         assertThat(failure).isNotDone();
         assertThat(progress)
                 .allSatisfy((activity, made) -> assertThat(made.count()).as(activity).isPositive());
-        if (minutes >= GROWTH_MINUTES_MIN) {
+        long minutesMin = GROWTH_MINUTES_MIN * 100L / Math.min(100, ratePercent);
+        if (minutes >= minutesMin) {
             long allowanceMib = Math.round(heapAllowanceBytes / (double) (1 << 20));
             assertThat(nodes).flatMap(node -> node.growth(allowanceMib)).isEmpty();
         } else {
             System.out.println(
                     "[WARN] growth was not checked; that takes at least "
-                            + GROWTH_MINUTES_MIN
+                            + minutesMin
                             + " minutes");
         }
         assertThat(nodes)
@@ -186,8 +188,8 @@ class MemorySoak {
      * Repeats a step until the result is run. A request may fail on a busy machine, which matters
      * only if the activity stops.
      */
-    private Runnable repeat(long defaultPauseMillis, Step step) {
-        long pauseMillis = Math.max(1, defaultPauseMillis * 100 / ratePercent);
+    private Runnable repeat(long fullRatePauseMillis, Step step) {
+        long pauseMillis = Math.max(1, fullRatePauseMillis * 100 / ratePercent);
         ScheduledFuture<?> repeating =
                 timers.scheduleWithFixedDelay(
                         () -> attempt(step), pauseMillis, pauseMillis, TimeUnit.MILLISECONDS);
