@@ -10,6 +10,8 @@ import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.it.kafka.KafkaClients;
 import io.walrus.it.process.NodeProbe;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
 import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
 import java.io.Closeable;
@@ -167,6 +169,17 @@ final class AgingCluster implements Closeable {
 
     <T> T call(Function<WalrusClient, Future<T>> request) {
         return send(request).await();
+    }
+
+    /** Repeats a command until its reply is not an error. */
+    Future<Reply> ask(Command command) {
+        return send(sender -> sender.send(command).compose(AgingCluster::failIfError));
+    }
+
+    private static Future<Reply> failIfError(Reply reply) {
+        return reply instanceof Reply.Err error
+                ? Future.failedFuture(error.message())
+                : Future.succeededFuture(reply);
     }
 
     /** Repeats a request until it succeeds. An append may therefore be stored more than once. */

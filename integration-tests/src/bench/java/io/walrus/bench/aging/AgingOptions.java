@@ -22,7 +22,7 @@ final class AgingOptions {
               --records N         producers: the total number of records (50000000)
               --kafka-partitions N   producers: the partitions that each producer writes (1000)
               --batch N           producers: the records in a batch (50)
-              --scrubbed-mib N    background: the data that each node scans (512)
+              --scrubbed-mib N    background: the data that each node scans (256)
               --deleted N         background: the segments that each round deletes (3000)
               --seconds S         background: the longest window of appends (8)
               --limit S           the longest time to write segments or to await background work (1800)
@@ -42,7 +42,7 @@ final class AgingOptions {
     int records = 50_000_000;
     int kafkaPartitions = 1_000;
     int batchRecords = 50;
-    int scrubbedMib = 512;
+    int scrubbedMib = 256;
     int deletedSegments = 3_000;
     Duration window = Duration.ofSeconds(8);
     Duration limit = Duration.ofMinutes(30);

@@ -1,20 +1,27 @@
 package io.walrus.bench.aging;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.bench.aging.Comparison.Figure;
 import io.walrus.bench.aging.Comparison.Side;
 import io.walrus.bench.machine.Machine;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import io.walrus.report.ReportJson;
+import io.walrus.report.ScrubReport;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Compares the latency of durable, replicated appends with and without background work.
  *
- * <p>A metric shows the progress of that work. The window opens at the last poll before the metric
- * moves, and closes early if the work ends, so that idle time does not dilute the result. The
- * window without work polls the same metric.
+ * <p>The harness polls the progress of that work. The window opens at the last poll that shows
+ * none, and closes early if the work ends, so that idle time does not dilute the result. The window
+ * without work has the same polls.
  */
 final class BackgroundRow {
     private static final int NODES = 3;
@@ -55,6 +62,7 @@ final class BackgroundRow {
             var archive = new NumberedTopic(cluster, "archive", NODES, ENTRY_BYTES);
             archive.fill(options.scrubbedMib, results);
             warmUp(cluster);
+            compare(cluster, () -> prepareScrub(cluster));
             compare(cluster, () -> prepareDeletion(cluster));
             archive.verify(results);
         }
@@ -72,6 +80,43 @@ final class BackgroundRow {
                                     && AgingCluster.hasPassed(time, startNanos));
             results.note("warmed up with " + appends.millisSince(startNanos).length + " appends");
         }
+    }
+
+    /** Until the pass has started, the nodes report the previous one. */
+    private static Work prepareScrub(AgingCluster cluster) {
+        var hasStarted = new AtomicBoolean();
+        return new Work(
+                "scrub",
+                "MiB",
+                () -> {
+                    scrubs(cluster, true);
+                    hasStarted.set(true);
+                },
+                () -> hasStarted.get() ? scrubbedMibPerNode(cluster) : 0,
+                () -> scrubs(cluster, false).stream().allMatch(node -> node.running().isEmpty()));
+    }
+
+    private static double scrubbedMibPerNode(AgingCluster cluster) throws Exception {
+        long bytes =
+                scrubs(cluster, false).stream()
+                        .flatMap(node -> node.latest().stream())
+                        .mapToLong(ScrubReport.Pass::bytes)
+                        .sum();
+        return bytes / (double) (NODES << 20);
+    }
+
+    /** Sends the request of {@code walrus cluster scrub} until all nodes answer it. */
+    private static List<ScrubReport.Node> scrubs(AgingCluster cluster, boolean starts)
+            throws Exception {
+        return cluster.retry(
+                () -> {
+                    var reply = (Reply.Json) cluster.ask(new Command.Scrub(starts)).await();
+                    var report = ReportJson.read(new JsonObject(reply.text()), ScrubReport.class);
+                    if (report.nodes().stream().anyMatch(node -> node.problem().isPresent())) {
+                        throw new IOException("expected all nodes to answer, got " + report);
+                    }
+                    return report.nodes();
+                });
     }
 
     /** Writes segments, and returns the work of removing them through a retention rule. */

@@ -9,7 +9,6 @@ import io.walrus.client.Place;
 import io.walrus.client.WalrusClient;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -70,16 +69,7 @@ final class NumberedTopic {
 
     /** Seals the open segment of each partition. */
     void roll() {
-        forAll(partition -> cluster.send(client -> roll(client, partition)));
-    }
-
-    private Future<Reply> roll(WalrusClient client, int partition) {
-        return client.send(new Command.Roll(nameOf(partition)))
-                .compose(
-                        reply ->
-                                reply instanceof Reply.Err error
-                                        ? Future.failedFuture(error.message())
-                                        : Future.succeededFuture(reply));
+        forAll(partition -> cluster.ask(new Command.Roll(nameOf(partition))));
     }
 
     long entries() {
