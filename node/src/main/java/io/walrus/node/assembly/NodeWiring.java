@@ -55,6 +55,7 @@ import io.walrus.node.task.OutOfMemoryWatch;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Verb;
+import io.walrus.wal.Wal;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -504,6 +505,7 @@ public final class NodeWiring {
         double connectionsMax = PartOptions.protocol(options).connectionsMax();
         limits.watch(Limit.CONNECTIONS, () -> clientConnections.open() / connectionsMax);
         limits.watch(Limit.OPEN_FILES, OpenFiles::usedRatio);
+        limits.watch(Limit.MEMORY_MAPS, Wal::mappingsUsedRatio);
         console.serving(plane(), scheduler);
         ReplicaSentence.adviceFor(metadata.view())
                 .ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));

@@ -176,7 +176,7 @@ public final class Refusals {
         return switch (refused.kind()) {
             case DAMAGED -> ErrorCode.DAMAGED;
             case OUT_OF_RANGE -> ErrorCode.GONE;
-            case FULL, IO -> ErrorCode.STORAGE_FULL;
+            case FULL, BUSY, IO -> ErrorCode.STORAGE_FULL;
 
             case CLOSED -> ErrorCode.STOPPING;
             default -> ErrorCode.STORAGE_FAILED;

@@ -8,6 +8,7 @@ public enum Limit {
             "its client connections",
             "close unused clients, or raise connectionsMax and 'ulimit -n'"),
     OPEN_FILES("the open files of its process", "raise 'ulimit -n', and restart it"),
+    MEMORY_MAPS("the files that its log can map", "raise vm.max_map_count, and restart it"),
     TOPICS("the number of topics", "delete unused topics, or raise topicsMax"),
     NAMED_CURSORS(
             "the named cursors of one partition", "remove unused ones with 'walrus cursor delete'"),
