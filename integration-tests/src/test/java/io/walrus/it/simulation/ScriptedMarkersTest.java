@@ -54,6 +54,25 @@ final class ScriptedMarkersTest {
     }
 
     @Test
+    void markerThatTheNextCoordinatorRepeatsTakesNoOffset() {
+        TransactionScript.run(
+                test -> {
+                    test.producer.append(TOPIC, "a");
+                    test.producer.commit();
+                    test.time.runFor(10);
+
+                    // The coordinator has not yet recorded that the marker is stored.
+                    test.roll(TransactionScript.stateTopicOf(test.id));
+                    test.producer.append(TOPIC, "open");
+
+                    assertThat(
+                                    test.clients.insist(
+                                            new Command.PlaceAt(TOPIC, Command.PlaceAt.STABLE_END)))
+                            .isEqualTo(new Reply.Place(1, 2));
+                });
+    }
+
+    @Test
     void countOfALongBacklogIsAnUpperBound() {
         run(
                 script -> {

@@ -58,7 +58,7 @@ public final class PartitionTransactions implements Participants.Kind {
     public record Cut(
             TopicMetadata topic, long count, Optional<TransactionCheckpoint> checkpoint) {}
 
-    private record Led(StoredSegment segment, Enlistments enlistments) {}
+    private record Led(StoredSegment segment, Enlistments enlistments, RecentMarkers markers) {}
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -109,10 +109,19 @@ public final class PartitionTransactions implements Participants.Kind {
                 .thenCompose(
                         current -> {
                             enlistmentsOf(segment).end(marker.transaction());
-                            return append(segment, marker)
+                            return appendOnce(segment, marker)
                                     .thenCombine(
                                             endEarlier(current, marker), (stored, ended) -> stored);
                         });
+    }
+
+    private CompletionStage<AppendResult> appendOnce(StoredSegment segment, Marker marker) {
+        boolean isUnfinished =
+                store.writers().transactions(segment).unfinished().stream()
+                        .anyMatch(open -> open.transaction() == marker.transaction());
+        return stateOf(segment)
+                .markers()
+                .appendOnce(marker, isUnfinished, () -> append(segment, marker));
     }
 
     private CompletionStage<AppendResult> append(StoredSegment segment, Marker marker) {
@@ -274,18 +283,22 @@ public final class PartitionTransactions implements Participants.Kind {
                                         .orElseThrow(() -> notLeader(segment)));
     }
 
-    /** The view is checked inside the map's lock, so a segment never gets a second instance. */
     private Enlistments enlistmentsOf(StoredSegment segment) {
+        return stateOf(segment).enlistments();
+    }
+
+    /** The view is checked inside the map's lock, so a segment never gets a second instance. */
+    private Led stateOf(StoredSegment segment) {
         return led.compute(
-                        segment.topic().name(),
-                        (name, known) ->
-                                known != null && known.segment().equals(segment)
-                                        ? known
-                                        : new Led(
-                                                segment,
-                                                participants.newEnlistments(
-                                                        StoredTopic.of(requireLed(segment)))))
-                .enlistments();
+                segment.topic().name(),
+                (name, known) ->
+                        known != null && known.segment().equals(segment)
+                                ? known
+                                : new Led(
+                                        segment,
+                                        participants.newEnlistments(
+                                                StoredTopic.of(requireLed(segment))),
+                                        new RecentMarkers()));
     }
 
     private TopicMetadata requireLed(StoredSegment segment) {
