@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.function.Function;
@@ -28,6 +29,9 @@ final class SegmentLookup {
     private final LeaderConnections leaders;
     private final Incarnations incarnations;
 
+    /** Merged segments make STATE long, and show that every node knows LEADER. */
+    private boolean hasLongHistory;
+
     SegmentLookup(LeaderConnections leaders, Incarnations incarnations) {
 
         this.leaders = leaders;
@@ -36,13 +40,15 @@ final class SegmentLookup {
 
     /** Where the next append goes. */
     Future<Found> openSegment(String name) {
-        var question = new Command.State(name);
+        Command.OnTopic question =
+                hasLongHistory ? new RecordCommand.Leader(name) : new Command.State(name);
         return leaders.ask(question).transform(answer -> found(question, answer));
     }
 
-    private Future<Found> found(Command.State question, AsyncResult<Reply> answer) {
+    private Future<Found> found(Command.OnTopic question, AsyncResult<Reply> answer) {
         if (answer.succeeded() && answer.result() instanceof Reply.Json json) {
             JsonObject state = parse(json);
+            hasLongHistory |= state.containsKey("merged_segments");
             int segment = (int) number(state, "current_segment");
             if (segment > 0) {
                 return leaders.to((int) number(state, "leader_node"))
@@ -54,6 +60,11 @@ final class SegmentLookup {
                                                 connection,
                                                 (int) Math.max(1, number(state, "partitions"))));
             }
+        }
+        if (question instanceof RecordCommand.Leader && answer.result() instanceof Reply.Err) {
+            // The topic may have gained partitions, or the cluster may have been replaced.
+            hasLongHistory = false;
+            return openSegment(question.topic());
         }
         return Future.failedFuture(AppendFailures.of(question, answer));
     }

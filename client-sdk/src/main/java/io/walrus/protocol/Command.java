@@ -129,6 +129,8 @@ public sealed interface Command extends Request {
      *   <li>{@code compacted_segments}: The {@code start_offset}, {@code end_offset}, {@code
      *       records} and {@code tombstones} of each, if there are any. {@code sealed_segments} then
      *       counts offsets, and still lists the merged segments that places refer to.
+     *   <li>{@code merged_segments}: For each run of old segments that is stored as one, the number
+     *       of the last by that of the first. The other keys still list each of them.
      *   <li>{@code current_segment}, {@code leader_node}: The open segment and its leader.
      *   <li>{@code open_segment_entries}: The number of entries in the open segment. Only its
      *       leader reports this.

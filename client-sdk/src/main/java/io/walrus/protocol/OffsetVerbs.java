@@ -40,6 +40,17 @@ final class OffsetVerbs {
                     in -> new RecordCommand.Offsets(in.name()),
                     (offsets, out) -> {});
 
+    static final VerbRow<RecordCommand.Leader> LEADER =
+            new VerbRow<>(
+                    RecordCommand.Leader.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.ANY_ON_TOPIC,
+                    ReplyForm.JSON,
+                    "LEADER <topic>",
+                    in -> new RecordCommand.Leader(in.name()),
+                    (leader, out) -> {});
+
     static final VerbRow<RecordCommand.Trim> TRIM =
             new VerbRow<>(
                     RecordCommand.Trim.class,

@@ -92,6 +92,17 @@ public sealed interface RecordCommand extends Command.OnRecords {
     }
 
     /**
+     * Returns only the keys {@code topic_id}, {@code partitions}, {@code current_segment} and
+     * {@code leader_node} of {@link Command.State}, so the reply does not grow with a partition's
+     * history.
+     */
+    record Leader(String topic) implements RecordCommand {
+        public Leader {
+            TopicName.check(topic);
+        }
+    }
+
+    /**
      * Removes the entries before a topic offset. They cannot be recovered.
      *
      * <p>An offset before the start changes nothing, and one beyond the end fails with {@code

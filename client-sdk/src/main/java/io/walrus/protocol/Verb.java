@@ -530,7 +530,8 @@ public enum Verb {
             ReplyForm.JSON,
             "SCRUB <what>",
             in -> new Command.Scrub(in.either("start", "status")),
-            (scrub, out) -> out.word(scrub.starts() ? "start" : "status"));
+            (scrub, out) -> out.word(scrub.starts() ? "start" : "status")),
+    LEADER(OffsetVerbs.LEADER);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -211,6 +211,7 @@ class RoundTripTest {
                 Combinators.combine(topic, offset).as(RecordCommand.Locate::new),
                 Combinators.combine(topic, segment, offset).as(RecordCommand.OffsetOf::new),
                 topic.map(RecordCommand.Offsets::new),
+                topic.map(RecordCommand.Leader::new),
                 Combinators.combine(topic, offset).as(RecordCommand.Trim::new),
                 Combinators.combine(name(), small).as(RecordCommand.Partitions::new),
                 topic.map(

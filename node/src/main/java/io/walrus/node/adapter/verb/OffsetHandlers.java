@@ -1,14 +1,24 @@
 package io.walrus.node.adapter.verb;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.routed.RoutedOffsets;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.report.EntryCount;
 
-/** Answers LOCATE, OFFSETOF, OFFSETS and COUNT, the questions about topic offsets. */
+/** Answers LOCATE, OFFSETOF, OFFSETS and COUNT, the questions about topic offsets, and LEADER. */
 public final class OffsetHandlers implements VerbTable.Feature {
+
+    /** The reply to LEADER. */
+    record Leader(long topicId, int partitions, int currentSegment, int leaderNode) {
+        static Leader of(TopicMetadata topic) {
+            SegmentMetadata last = topic.lastSegment();
+            return new Leader(topic.id(), topic.partitions(), last.number(), last.leaderNode());
+        }
+    }
 
     private static final ReplyCodec<EntryCount> COUNT = ReplyCodec.of(EntryCount.class);
 
@@ -20,6 +30,10 @@ public final class OffsetHandlers implements VerbTable.Feature {
 
     @Override
     public void register(VerbTable verbs) {
+        verbs.routed(
+                RecordCommand.Leader.class,
+                ReplyCodec.of(Leader.class),
+                (topic, it, call) -> call.complete(Leader.of(topic)));
         verbs.routed(
                 RecordCommand.Offsets.class,
                 ReplyCodecs.OFFSETS,

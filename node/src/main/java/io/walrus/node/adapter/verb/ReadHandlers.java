@@ -312,7 +312,7 @@ public final class ReadHandlers implements VerbTable.Feature {
             return;
         }
         if (topic.isSuperseded(find.segment(), 0)) {
-            call.completeWith(findInMerged(topic, find));
+            call.completeWith(findInMerged(topic, find, call.isForwarded()));
             return;
         }
         call.inSegment(
@@ -334,12 +334,13 @@ public final class ReadHandlers implements VerbTable.Feature {
                 .ifPresentOrElse(now -> find(now, find, call), () -> call.complete(unsealed(find)));
     }
 
-    private CompletionStage<Reply> findInMerged(TopicMetadata topic, Command.Find find) {
+    private CompletionStage<Reply> findInMerged(
+            TopicMetadata topic, Command.Find find, boolean isForwarded) {
         if (SegmentDumps.verbatimPart(topic, find.segment()).isEmpty()) {
             return CompletableFuture.completedStage(findInCheckpoint(topic, find));
         }
         var mark = new ProducerSequence(find.producer(), find.sequence());
-        return dumps.search(StoredTopic.of(topic).segment(find.segment()), 0, mark)
+        return dumps.search(StoredTopic.of(topic).segment(find.segment()), 0, mark, isForwarded)
                 .thenApply(offset -> found(find, offset));
     }
 

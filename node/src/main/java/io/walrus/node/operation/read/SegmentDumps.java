@@ -133,18 +133,18 @@ public final class SegmentDumps {
 
     /** Searches a sealed segment without holes for a numbered entry, from an offset on. */
     public CompletionStage<OptionalLong> search(
-            StoredSegment segment, long from, ProducerSequence mark) {
-        return dump(segment, from, READ_BYTES, false)
+            StoredSegment segment, long from, ProducerSequence mark, boolean isForwarded) {
+        return dump(segment, from, READ_BYTES, isForwarded)
                 .thenCompose(
                         found ->
-                                found.map(some -> searchIn(some, segment, mark))
+                                found.map(some -> searchIn(some, segment, mark, isForwarded))
                                         .orElse(
                                                 CompletableFuture.completedStage(
                                                         OptionalLong.empty())));
     }
 
     private CompletionStage<OptionalLong> searchIn(
-            Dumped some, StoredSegment segment, ProducerSequence mark) {
+            Dumped some, StoredSegment segment, ProducerSequence mark, boolean isForwarded) {
         long offset = some.nextOffset() - some.entries().size();
         for (Buffer entry : some.entries()) {
             if (EntryHeader.markOf(offset, Payloads.viewOf(entry, Long.BYTES)).equals(mark)) {
@@ -152,7 +152,7 @@ public final class SegmentDumps {
             }
             offset++;
         }
-        return search(segment, offset, mark);
+        return search(segment, offset, mark, isForwarded);
     }
 
     /**
