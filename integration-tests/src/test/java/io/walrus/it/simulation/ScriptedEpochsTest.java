@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.protocol.Command;
@@ -86,6 +87,28 @@ final class ScriptedEpochsTest {
                                             .values())
                             .extracting(producer -> producer.runs().size())
                             .containsExactly(20, level < FeatureLevel.SAFEGUARDS ? 20 : 5);
+                });
+    }
+
+    @Test
+    void recordOfAKafkaProducerIsFoundInAMergedSegment() {
+        run(
+                client -> {
+                    client.script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    KafkaLink link = client.ports.connect(1);
+                    for (int sequence = 0; sequence < 100; sequence++) {
+                        assertThat(client.send(link, 0, sequence)).containsExactly(NONE);
+                        client.script.clients.insist(new Command.Roll(TOPIC));
+                        time.runFor(20);
+                    }
+                    time.runFor(2 * OldSegments.DEFAULTS.smallAgeMillis());
+                    assertThat(client.partition().records.metadata().isSuperseded(7, 0)).isTrue();
+
+                    long producer = new ProducerEpoch(ID, (short) 0).at(0).producer();
+                    assertThat(
+                                    client.script.clients.insist(
+                                            new Command.Find(TOPIC, 7, producer, 6)))
+                            .isEqualTo(new Reply.Place(7, 0));
                 });
     }
 

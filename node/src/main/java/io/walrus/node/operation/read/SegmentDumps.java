@@ -147,7 +147,9 @@ public final class SegmentDumps {
             Dumped some, StoredSegment segment, ProducerSequence mark, boolean isForwarded) {
         long offset = some.nextOffset() - some.entries().size();
         for (Buffer entry : some.entries()) {
-            if (EntryHeader.markOf(offset, Payloads.viewOf(entry, Long.BYTES)).equals(mark)) {
+            ProducerSequence stored =
+                    EntryHeader.markOf(offset, Payloads.viewOf(entry, Long.BYTES));
+            if (stored.producer() == mark.producer() && stored.sequence() == mark.sequence()) {
                 return CompletableFuture.completedStage(OptionalLong.of(offset));
             }
             offset++;
