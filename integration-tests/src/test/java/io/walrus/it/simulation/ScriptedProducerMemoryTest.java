@@ -129,6 +129,52 @@ final class ScriptedProducerMemoryTest {
                 });
     }
 
+    /** The Java client draws a new id for each segment, which it names in its appends. */
+    @Test
+    void fullBudgetNeverRefusesTheAppendsOfTheJavaClient() {
+        run(
+                1,
+                script -> {
+                    limitAll(script, 600);
+                    List<Buffer> records = List.of(RecordFormat.encode(TopicRecord.of("k", "v")));
+                    for (int segment = 1; segment <= 12; segment++) {
+                        var append =
+                                new RecordCommand.Append(TOPIC, segment, idOf(segment), 0, records);
+                        assertThat(send(script, append)).isEqualTo(new Reply.Place(segment, 0));
+                        roll(script);
+                    }
+
+                    assertThat(send(script, record(99, 0)).toString()).contains("producer_memory");
+                    assertThat(
+                                    send(
+                                            script,
+                                            new ScriptedProducer(script, "new")
+                                                    .nextAppend(TOPIC, TopicRecord.of("k", "v"))))
+                            .isInstanceOf(Reply.Place.class);
+                });
+    }
+
+    @Test
+    void nativeTransactionMayResendMoreThanFiveBatches() {
+        run(
+                3,
+                script -> {
+                    var producer = new ScriptedProducer(script, "pipelined");
+                    Command first = producer.nextAppend(TOPIC, TopicRecord.of("k", "v"));
+                    Reply place = script.clients.insist(first);
+                    for (int sequence = 0; sequence < 20; sequence++) {
+                        send(script, record(1, sequence));
+                        producer.append(TOPIC, "later");
+                    }
+                    assertThat(send(script, first)).isEqualTo(place);
+
+                    script.replicas().get(0).cutPower();
+                    time.runFor(6_000);
+
+                    assertThat(send(script, first)).isEqualTo(place);
+                });
+    }
+
     @Test
     void producersOfAnIdlePartitionExpireUnlessTheOpenSegmentHasThem() {
         run(

@@ -93,7 +93,9 @@ final class ProducerLimits {
         if (writer == null
                 || !canExpire(view)
                 || TopicKind.of(segment.topic().name()) != TopicKind.USER
-                || isKnown(request, writer.producers(), granted.earlier())) {
+                || isExempt(request)
+                || writer.producers().knows(request.first().producer())
+                || granted.earlier().knows(request.first().producer())) {
             return numbering;
         }
         // A leader has a second copy of the checkpoint.
@@ -108,13 +110,13 @@ final class ProducerLimits {
                                 .formatted(segment.topic().name(), self.nodeId()));
     }
 
-    /** The new epoch of a transactional producer replaces the previous one. */
-    private static boolean isKnown(
-            AppendRequest request, ProducerTable table, ProducerHistory earlier) {
-        long producer = request.first().producer();
-        return table.knows(producer)
-                || earlier.knows(producer)
-                || (request.transaction() != null && table.knowsAnyEpoch(producer, earlier));
+    /**
+     * These may come from a running application although their id is new. Each transaction may have
+     * its own epoch, and the Java client draws an id for each segment that it names.
+     */
+    private static boolean isExempt(AppendRequest request) {
+        return request.transaction() != null
+                || (!request.first().isKafka() && request.segment() > 0);
     }
 
     void onChange(ViewChange change) {

@@ -26,8 +26,7 @@ import java.nio.ByteOrder;
  * <p>Kind 8 is a placeholder, which has no payload. Kinds 16 to 19 and 23 are kinds 0 to 3 and 7
  * for a {@link StoredBatch}.
  *
- * <p>The highest bit of the producer is set for a Kafka producer outside a transaction. Within one,
- * every producer follows Kafka's rules.
+ * <p>The highest bit of the producer is set for a Kafka producer outside a transaction.
  *
  * <p>A payload whose buffer has enough space in front of its position is not copied.
  */
@@ -162,7 +161,7 @@ public final class EntryHeader {
         }
         int at = stored.position() + KIND_BYTES;
         long producer = bigEndian(stored, at);
-        boolean isKafka = (producer & KAFKA_BIT) != 0 || isTransactional(stored);
+        boolean isKafka = (producer & KAFKA_BIT) != 0;
         return new ProducerSequence(
                 producer & ~KAFKA_BIT,
                 bigEndian(stored, at + Long.BYTES),

@@ -96,6 +96,7 @@ public final class ProducerTable {
         private long forgottenEnd;
         private long undoneStart = Long.MAX_VALUE;
         private boolean isKafka;
+        private long transaction;
         private long idleSinceMillis = ProducerHistory.UNDATED;
 
         int extraRuns() {
@@ -153,11 +154,6 @@ public final class ProducerTable {
         return lines.containsKey(producer);
     }
 
-    /** Whether this or an earlier segment has entries of any epoch of a Kafka producer. */
-    public boolean knowsAnyEpoch(long producer, ProducerHistory earlier) {
-        return latestEpoch(producer, earlier) != NO_EPOCH;
-    }
-
     public SegmentTransactions transactions() {
         return transactions;
     }
@@ -170,6 +166,12 @@ public final class ProducerTable {
         Map<Long, Line> fenced = lines.subMap(ProducerEpoch.firstOf(producer), producer);
         fenced.values().forEach(line -> extraRuns -= line.extraRuns());
         fenced.clear();
+        Line line = lines.get(producer);
+        if (line != null) {
+            // Only Kafka's producers use one epoch for several transactions.
+            line.isKafka |= line.transaction != 0 && line.transaction != transaction;
+            line.transaction = transaction;
+        }
         transactions.addRecords(transaction, producer, offset, count);
     }
 
@@ -327,9 +329,9 @@ public final class ProducerTable {
         var run = new Run(first.sequence(), count);
         line.runs.addLast(run);
         line.next = run.end();
-        line.isKafka = first.isKafka();
+        line.isKafka |= first.isKafka();
         line.idleSinceMillis = ProducerHistory.UNDATED;
-        while (isOld(line.runs.peekFirst(), line, first, keepsBatches)
+        while (isOld(line.runs.peekFirst(), line, keepsBatches)
                 && line.runs.size() > (keepsBatches ? RUNS_KEPT : 1)) {
             line.forgottenEnd = line.runs.pollFirst().end();
         }
@@ -338,8 +340,8 @@ public final class ProducerTable {
     }
 
     /** A run of records may hold many requests, so it is kept until the last of them is old. */
-    private static boolean isOld(Run run, Line line, ProducerSequence next, boolean isRecords) {
-        return (next.isKafka() && run.offset != NOT_YET)
+    private static boolean isOld(Run run, Line line, boolean isRecords) {
+        return (line.isKafka && run.offset != NOT_YET)
                 || line.next - (isRecords ? run.end() - 1 : run.sequence) > SEQUENCES_MAX;
     }
 

@@ -79,7 +79,10 @@ final class WriteBatch {
         ProducerSequence mark = producers.firstOf(append);
         appends.add(append);
         firsts.add(mark);
-        runs.add(mark.isNone() ? null : producers.begin(mark, count, append.request.isRecords()));
+        // A native transaction is numbered like Kafka's, but may have more batches in flight.
+        ProducerSequence kept =
+                append.request.transaction() == null ? mark : mark.from(Origin.NATIVE);
+        runs.add(mark.isNone() ? null : producers.begin(kept, count, append.request.isRecords()));
         size += count;
         bytes += append.bytes;
     }

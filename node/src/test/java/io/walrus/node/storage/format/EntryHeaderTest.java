@@ -52,6 +52,16 @@ class EntryHeaderTest {
     }
 
     @Test
+    void markOfAKafkaProducerMatchesItsGoldenBytes() throws IOException {
+        ByteBuffer golden = ByteBuffer.wrap(Golden.lines("entries-kafka-1.hex").get(0));
+        ProducerSequence first = new ProducerEpoch(1, (short) 2).at(9);
+        ByteBuffer record = Payloads.copyOf(RecordFormat.encode(TopicRecord.of(VALUE)));
+
+        assertThat(EntryHeader.wrap(record, first, 0, true)).isEqualTo(golden);
+        assertThat(EntryHeader.markOf(0, golden)).isEqualTo(first);
+    }
+
+    @Test
     void anUnknownKindIsReportedInsteadOfReturned() {
         assertThatThrownBy(
                         () -> collect(EntryForm.PAYLOAD, 8, 0, ByteBuffer.wrap(new byte[] {4, 1})))

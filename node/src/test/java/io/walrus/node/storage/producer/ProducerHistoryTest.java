@@ -49,6 +49,16 @@ class ProducerHistoryTest {
     }
 
     @Test
+    void segmentWithAKafkaProducerMatchesItsGoldenBytes() throws IOException {
+        byte[] golden = Golden.lines("producers-kafka-1.hex").get(0);
+        var table = new ProducerTable();
+        table.stored(table.begin(new ProducerEpoch(1, (short) 2).at(0), 3), 5);
+
+        assertThat(table.history(4)).contains(decode(golden));
+        assertThat(encode(table.history(4).orElseThrow())).isEqualTo(golden);
+    }
+
+    @Test
     void otherBytesAreRefused() {
         byte[] whole = encode(GOLDEN);
         assertThatThrownBy(() -> decode(Arrays.copyOf(whole, whole.length - 1)))

@@ -111,6 +111,17 @@ class ProducerTableTest {
     }
 
     @Test
+    void epochWithManyTransactionsKeepsFewBatches() {
+        for (int batch = 0; batch < 100; batch++) {
+            table.stored(table.begin(mark(batch), 1), 2L * batch);
+            table.storedIn(batch + 1, 1, 2L * batch, 1);
+        }
+
+        assertThat(table.look(mark(95))).isEqualTo(KNOWN);
+        assertThat(table.look(mark(90))).isEqualTo(FORGOTTEN);
+    }
+
+    @Test
     void kafkaBatchesInFlightAreNeverForgotten() {
         var producer = new ProducerEpoch(7, (short) 0);
         for (int batch = 0; batch < 20; batch++) {
