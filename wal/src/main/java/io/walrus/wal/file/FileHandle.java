@@ -86,7 +86,12 @@ public final class FileHandle implements Closeable {
     void truncate(long sizeBytes) throws IOException {
         DiskFile cut = await();
         try {
-            cut.truncate(sizeBytes);
+            // The io_uring backend needs a second descriptor for this.
+            disk.awaitingFiles(
+                    () -> {
+                        cut.truncate(sizeBytes);
+                        return cut;
+                    });
         } catch (IOException failed) {
             if (isClosed()) {
                 NoSuchFileException gone = gone();

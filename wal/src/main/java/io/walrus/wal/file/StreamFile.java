@@ -304,7 +304,6 @@ public final class StreamFile implements Closeable {
                         && !isSealed()
                         && !isShared();
         if (marks) {
-
             int entries = (int) (endOffset - header.firstOffset());
             ByteBuffer to = bytes.reserve(FileHeader.MARK_AT, FileHeader.MARK_BYTES);
             markedBytes = usedBytes;

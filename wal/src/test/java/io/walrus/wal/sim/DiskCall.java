@@ -29,9 +29,10 @@ public enum DiskCall {
         };
     }
 
+    /** The io_uring backend opens a file again to read or change its size. */
     boolean opensFile() {
         return switch (this) {
-            case LIST, CREATE, OPEN, SYNC_DIRECTORY, MAP -> true;
+            case LIST, CREATE, OPEN, SYNC_DIRECTORY, MAP, SIZE, TRUNCATE -> true;
             default -> false;
         };
     }
