@@ -18,6 +18,9 @@ public interface Deletions {
     /** The number of segments that wait. */
     int backlog();
 
+    /** Whether all queued deletions have finished. */
+    boolean isIdle();
+
     /** Whether the disk needs the space now. */
     boolean isUrgent();
 

@@ -196,18 +196,21 @@ public final class RemovedSegments {
     }
 
     private void deleteLeftovers() {
+        Set<StoredSegment> segments = store.segments();
+        Set<StoredTopic> topics = store.topics();
+        // A view from before the listing could mistake a restore's data for a deleted topic.
         ClusterMetadata view = last;
         if (view == null) {
             return;
         }
-        for (StoredSegment segment : store.segments()) {
+        for (StoredSegment segment : segments) {
             if (isObsolete(segment, view)) {
                 delete(segment, removedCount(segment.topic().knownIn(view).orElseThrow(), segment));
             } else if (segment.topic().isDeletedIn(view)) {
                 stopAndQueue(segment, OptionalLong.empty());
             }
         }
-        stopAndQueue(store.topics().stream().filter(topic -> topic.isDeletedIn(view)).toList());
+        stopAndQueue(topics.stream().filter(topic -> topic.isDeletedIn(view)).toList());
     }
 
     private long streamsToSweep() {

@@ -317,8 +317,20 @@ public final class DataPlaneWiring {
                         waiters,
                         (place, millis, ended) -> waits().serveWatch(place, millis, ended));
 
+        var deletions =
+                new DeletionQueue(
+                        store,
+                        scheduler,
+                        () -> metadata.view().traitsOf(self.nodeId()).isNearlyFull());
         var restores =
-                new Restores(self, metadata, store, peers, changes::liveNodes, changes.topicsMax());
+                new Restores(
+                        self,
+                        metadata,
+                        store,
+                        deletions,
+                        peers,
+                        changes::liveNodes,
+                        changes.topicsMax());
         var longPolls =
                 new LongPolls(
                         new EntryProbe(self, metadata, store, peers, cursors, watches, topicReads),
@@ -398,11 +410,6 @@ public final class DataPlaneWiring {
 
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
-        var deletions =
-                new DeletionQueue(
-                        store,
-                        scheduler,
-                        () -> metadata.view().traitsOf(self.nodeId()).isNearlyFull());
         var removed = new RemovedSegments(store, replication, deletions, clockNanos);
         var reconciler = new SegmentReconciler(self, store, rollover, replication, removed);
         store.writers()

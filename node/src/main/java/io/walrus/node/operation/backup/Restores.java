@@ -17,6 +17,7 @@ import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.segment.Deletions;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -62,6 +63,7 @@ public final class Restores {
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
+    private final Deletions deletions;
     private final BackupLinks links;
     private final Supplier<Set<Integer>> liveNodes;
     private final RestoredSegments segments;
@@ -71,12 +73,14 @@ public final class Restores {
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
+            Deletions deletions,
             PeerLinks peers,
             Supplier<Set<Integer>> liveNodes,
             int topicsMax) {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
+        this.deletions = deletions;
         this.links = new BackupLinks(metadata, peers);
         this.liveNodes = liveNodes;
         this.topicsMax = topicsMax;
@@ -237,6 +241,11 @@ public final class Restores {
                                 throw Reason.STALE_VIEW.refusal(
                                         "it still has data of the topic %s; try again once that is removed"
                                                 .formatted(held.iterator().next()));
+                            }
+                            // The queue also names segments that were never on this node.
+                            if (!deletions.isIdle()) {
+                                throw Reason.STALE_VIEW.refusal(
+                                        "it is still deleting topics; try again in a moment");
                             }
                         });
     }

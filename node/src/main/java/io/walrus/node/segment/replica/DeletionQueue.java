@@ -81,6 +81,11 @@ public final class DeletionQueue implements Deletions {
     }
 
     @Override
+    public boolean isIdle() {
+        return deleting.isIdle();
+    }
+
+    @Override
     public boolean isUrgent() {
         return store.writeFault().isPresent()
                 || !store.disk().hasRoomToSpare()

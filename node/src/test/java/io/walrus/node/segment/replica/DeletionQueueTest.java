@@ -2,6 +2,8 @@ package io.walrus.node.segment.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.buffer.Buffer;
+import io.walrus.node.operation.backup.Restores;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
@@ -11,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -81,6 +84,28 @@ final class DeletionQueueTest {
         advance(100);
 
         assertThat(left()).isZero();
+    }
+
+    @Test
+    @SuppressWarnings("NullAway") // A forwarded check involves only this node.
+    void restoreWaitsForQueuedDeletionsThatCouldRemoveItsData() {
+        var restores = new Restores(null, null, open.store(), queue, null, Set::of, 1);
+        deleteAll();
+        queue.created(1);
+        for (int id = 1; id <= 100; id++) {
+            queue.add(new StoredTopic("elsewhere", id));
+        }
+
+        var early = restores.step(Buffer.buffer(), true);
+        advance(0);
+        assertThat(open.store().topics()).isEmpty();
+        assertThat(early).isCompletedExceptionally();
+
+        advance(1_000);
+        advance(1_000);
+        var late = restores.step(Buffer.buffer(), true);
+        advance(0);
+        assertThat(late).isCompleted();
     }
 
     private void deleteAll() {
