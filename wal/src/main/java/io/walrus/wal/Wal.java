@@ -348,7 +348,8 @@ public final class Wal implements Closeable {
      * @return the offset at which to continue, which is {@link #endOffset} after the last entry
      * @throws WalException {@code DAMAGED} if any of the checked bytes are wrong, missing or
      *     unreadable, which does not stop the log; {@code OUT_OF_RANGE} if the offset is before the
-     *     start of the topic; {@code IO} if a file cannot be opened
+     *     start of the topic; {@code BUSY} if the process has too many open files; {@code IO} if a
+     *     file cannot be opened for another reason
      */
     public long verify(String topic, long fromOffset, int bytesMax) {
         return StreamReader.verify(engine.openStream(topic), fromOffset, bytesMax);

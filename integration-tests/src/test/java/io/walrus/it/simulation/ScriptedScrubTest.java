@@ -2,12 +2,14 @@ package io.walrus.it.simulation;
 
 import static io.walrus.it.simulation.Script.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.segment.scrub.Scrubber;
+import io.walrus.node.storage.ScrubStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.protocol.Command;
@@ -195,6 +197,51 @@ final class ScriptedScrubTest {
 
                     assertThat(scrubber(only).totals().bytes()).isPositive();
                     assertThat(scrubber(only).totals().isOverdue()).isFalse();
+                });
+    }
+
+    @Test
+    void longShortageOfDescriptorsIsNotDamage() {
+        Script.run(
+                time,
+                1,
+                script -> {
+                    Machine only = script.cluster.machine(1);
+                    script.append(ENTRIES);
+                    int number = rewrite(script, Form.SEALED);
+                    var segment = StoredSegment.of(script.topic(), number);
+                    ScrubStore scrubs = node(only).store().scrubs();
+
+                    // The time stands still, because a sync would wait for a descriptor.
+                    only.disk().limitOpenFiles(0);
+                    for (int attempt = 0; attempt < 100; attempt++) {
+                        assertThatThrownBy(() -> scrubs.verify(segment, ScrubStore.Rest.ALL, 1))
+                                .hasMessageContaining("Too many open files");
+                    }
+                    only.disk().limitOpenFiles(Integer.MAX_VALUE);
+
+                    scrubber(only).start();
+                    assertThat(awaitPass(only).damagedSegments()).isZero();
+                });
+    }
+
+    @Test
+    void passOverNoSegmentsLeavesTheLogEmpty() {
+        Script.run(
+                time,
+                1,
+                script -> {
+                    Machine only = script.cluster.machine(1);
+                    script.append(List.of("entry"));
+                    scrubber(only).start();
+                    awaitPass(only);
+                    script.clients.insist(new Command.Delete(TOPIC));
+                    time.runFor(3_000);
+
+                    scrubber(only).start();
+                    awaitPass(only);
+
+                    assertThat(node(only).store().stats().topics()).isZero();
                 });
     }
 

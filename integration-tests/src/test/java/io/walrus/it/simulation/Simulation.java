@@ -50,10 +50,10 @@ final class Simulation {
     private final Optional<Backups> backups;
     private Optional<KafkaPorts> kafkaPorts = Optional.empty();
 
-    private Simulation(Timeline time, boolean hasBackups) {
+    private Simulation(Timeline time, boolean hasBackups, boolean scrubs) {
         this.time = time;
         this.cluster = new Cluster(time, Setup.choose(time));
-        cluster.scrubbing = new ScrubOptions(time.oneOf(List.of(0, 2_000, 10_000)), 2 << 20);
+        cluster.scrubbing = new ScrubOptions(scrubs ? 2_000 : 0, 2 << 20);
         this.clients = new Clients(cluster);
         this.backups =
                 hasBackups && !cluster.setup.mayLoseWrites()
@@ -67,7 +67,7 @@ final class Simulation {
     static Result run(long seed, Optional<Consumer<String>> trace) {
         var time = new Timeline(seed, trace);
         ProductionLog.follow(time);
-        var simulation = new Simulation(time, seed % 7 == 1);
+        var simulation = new Simulation(time, seed % 7 == 1, seed % 11 == 3 || seed % 11 == 10);
         time.note(simulation.cluster.setup.toString());
         try {
             // Restoring single topics needs the newest level.

@@ -44,9 +44,7 @@ public final class ScrubStore {
 
     private static final int SAVES_MAX = 128;
 
-    /**
-     * A lack of file descriptors passes, but one file that never opens must not stop all scrubs.
-     */
+    /** A file that never opens must not stop all scrubs. A lack of descriptors does not count. */
     private static final int FAILED_OPENS_MAX = 30;
 
     private final Wal wal;
@@ -126,10 +124,14 @@ public final class ScrubStore {
     /** A crash may lose the progress, which only makes the next pass start early. */
     public void save(String progress) {
         if (isDamaged || HeldStreams.measure(wal, SCRUB, wal::endOffset) >= SAVES_MAX) {
-            HeldStreams.delete(wal, List.of(SCRUB));
-            isDamaged = false;
+            deleteSaved();
         }
         wal.append(SCRUB, progress.getBytes(UTF_8));
+    }
+
+    public void deleteSaved() {
+        HeldStreams.delete(wal, List.of(SCRUB));
+        isDamaged = false;
     }
 
     private Optional<String> load() {

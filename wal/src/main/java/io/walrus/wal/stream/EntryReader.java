@@ -3,10 +3,12 @@ package io.walrus.wal.stream;
 import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.WalException;
+import io.walrus.wal.disk.Shortage;
 import io.walrus.wal.file.FileVerifier;
 import io.walrus.wal.file.FrameReader;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
+import io.walrus.wal.health.DiskErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -129,6 +131,9 @@ public final class EntryReader {
             }
             return next;
         } catch (IOException failed) {
+            if (Shortage.ofEither(failed)) {
+                throw DiskErrors.of("verify a topic", stream.chain().dir(), failed);
+            }
             throw explained(failed);
         } catch (WalException damaged) {
             // A file that was removed on purpose is not damaged.

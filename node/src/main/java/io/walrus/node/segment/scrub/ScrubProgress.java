@@ -68,6 +68,13 @@ record ScrubProgress(
         return running.isPresent() ? nowMillis - startedMillis : nowMillis;
     }
 
+    /** Whether the latest pass had anything to verify. */
+    boolean coversSegments() {
+        return running.or(() -> last)
+                .filter(pass -> pass.totalSegments() > 0 || pass.segments() > 0)
+                .isPresent();
+    }
+
     boolean hasFoundDamage() {
         return running.map(ScrubPass::damagedSegments).orElse(0L) > 0
                 || last.map(ScrubPass::damagedSegments).orElse(0L) > 0;

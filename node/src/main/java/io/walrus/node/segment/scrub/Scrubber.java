@@ -249,7 +249,12 @@ public final class Scrubber {
             return;
         }
         try {
-            store.scrubs().save(progress.encode(store.clock()));
+            if (progress.coversSegments()) {
+                store.scrubs().save(progress.encode(store.clock()));
+            } else {
+                // At startup, a log with any stream counts as one that holds entries.
+                store.scrubs().deleteSaved();
+            }
             saveFailures.succeeded();
         } catch (WalException refused) {
             saveFailures.failed(Refusals.of(refused).message());

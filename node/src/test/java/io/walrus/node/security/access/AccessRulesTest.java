@@ -52,6 +52,13 @@ class AccessRulesTest {
     }
 
     @Test
+    void onlyAdminOfAllTopicsStartsOrSeesScrubs() {
+        assertThat(refusal(SHOP.token(), new Command.Scrub(true))).isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(refusal(SHOP.token(), new Command.Scrub(false))).isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(refusal(ROOT.token(), new Command.Scrub(true))).isNull();
+    }
+
+    @Test
     void withoutATokenOnlyHelloIsAnswered() {
         assertThat(refusal("", new Command.Hello())).isNull();
         assertThat(refusal("", new Command.Metrics())).isEqualTo(ErrorCode.UNAUTHORIZED);

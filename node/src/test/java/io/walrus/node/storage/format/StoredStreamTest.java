@@ -22,6 +22,7 @@ class StoredStreamTest {
                 "e.mails.new.x",
                 "c.x.y",
                 "e.1.2",
+                "s.scrub",
                 "d.mails.1.2"
             })
     void aTopicOfAnApplicationIsNoStreamOfANode(String name) {
