@@ -41,6 +41,7 @@ final class DamagedReplicas {
     private final SegmentCopier copier;
     private final SpareCopies spares;
     private final Stalls stalls;
+    private final ChangedSegments changed = new ChangedSegments();
     private final SerialTask replacing = new SerialTask(this::replaceNext);
     private final Queue<StoredSegment> due = new ConcurrentLinkedQueue<>();
 
@@ -72,7 +73,7 @@ final class DamagedReplicas {
 
     /** Compares each sealed segment of a topic that this node should hold with its log. */
     void examine(TopicMetadata topic) {
-        for (SegmentMetadata segment : topic.segments()) {
+        for (SegmentMetadata segment : changed.in(topic)) {
             if (isHeld(segment)) {
                 replace(StoredSegment.of(topic, segment.number()));
             }

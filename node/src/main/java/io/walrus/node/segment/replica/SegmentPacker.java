@@ -72,6 +72,7 @@ public final class SegmentPacker {
     private final boolean isEnabled;
     private final Throttle throttle;
     private final AppendLoad load;
+    private final ChangedSegments changed = new ChangedSegments();
     private final Ticker ticker = new Ticker(this::tick);
     private final SerialTask packing = new SerialTask(this::packNext);
     private final FailureLog failureLog =
@@ -162,7 +163,7 @@ public final class SegmentPacker {
     }
 
     private void examine(ClusterMetadata view, TopicMetadata topic) {
-        for (SegmentMetadata known : topic.segments()) {
+        for (SegmentMetadata known : changed.in(topic)) {
             if (isSealedHere(known)) {
                 StoredSegment segment = StoredSegment.of(topic, known.number());
                 if (workFor(view, segment, known.count().getAsLong()) != Work.NONE) {
