@@ -126,6 +126,19 @@ final class OldLogTest {
     }
 
     @Test
+    void powerCutThatInterruptsTheTrimLeavesTheUsedBytesUnchanged() {
+        fillAndSeal(1, 20_000);
+        wal.append("t", new byte[100]);
+        wal.seal("t");
+        List<Long> used = List.of(wal.usedBytes("t0"), wal.usedBytes("t"));
+        SimulatedDisk sealed = disk;
+        for (int seed = 0; seed < 40; seed++) {
+            restartOn(sealed.crash(seed));
+            assertThat(List.of(wal.usedBytes("t0"), wal.usedBytes("t"))).isEqualTo(used);
+        }
+    }
+
+    @Test
     void syncsContinueWhileTheFilesOfDeletedTopicsAreRemoved() throws Exception {
         var removing = new CompletableFuture<String>();
         var resume = new CompletableFuture<String>();

@@ -325,8 +325,7 @@ final class DescriptionsTest {
             }
             assertThat(lacksDescription()).isFalse();
             Node again = restarted();
-            // After a power cut, the log may report another disk usage for the same entries.
-            assertThat(again.answers(20).get(0)).isEqualTo(answers.get(0));
+            assertThat(again.answers(20)).isEqualTo(answers);
             assertThat(again.entryReads).isZero();
         }
 

@@ -9,6 +9,7 @@ import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.file.FrameReader;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FileHeader;
+import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.PreallocationMark;
@@ -396,16 +397,26 @@ final class StreamRecovery {
      * which no reader may meet in a mapping.
      */
     private void leaveOutUnused(RecoveredFile found) throws IOException {
-        if (found.header() != null
-                && found.header().fileBytes() == found.bytes()
-                && found.mark().bytes() < found.bytes()) {
+        if (found.header() != null && mayBeUntrimmed(found)) {
             try (DiskFile file = disk.openReadOnly(found.path())) {
                 var scan = new FrameScan(ChannelFileIo.wideWindow(file), found);
                 scan.run();
-                int end = scan.end() + scan.garbageBytes();
+                int end = Math.min(found.bytes(), scan.end() + scan.garbageBytes());
                 found.file().foundIndexed(found.header(), end, end, scan.nextOffset());
             }
         }
+    }
+
+    /**
+     * A trim is not synced, so a power cut may leave any length up to the original one. An outdated
+     * mark alone does not justify a scan, because earlier releases did not mark a file at its seal.
+     */
+    private boolean mayBeUntrimmed(RecoveredFile found) throws IOException {
+        int bytes = found.bytes();
+        return found.mark().bytes() < bytes
+                && (bytes == found.header().fileBytes()
+                        || bytes % FrameFormat.ALIGNMENT != 0
+                        || isZero(found.path(), Math.max(0, bytes - SECTOR_BYTES), bytes));
     }
 
     /** Where the last file ends that recovery had no need to look at; 0 if there is none. */
