@@ -121,8 +121,7 @@ final class Shard {
         shard.tasks.onResult(shard::afterTask);
         shard.kafka.onLoaded(image);
         // Loading restarts all sessions, and a classic group stores the removal of a dead member
-        // only
-        // after the rebalance that follows.
+        // only after the rebalance that follows.
         offsets.lastAtLeast(2 * shard.tasks.longestTimeoutMillis());
         shard.memory.measure();
         return shard;
