@@ -202,11 +202,36 @@ record BackupManifest(
                                                     segment.json().getValue("compacted")));
         }
 
-        /** Whether it has all offsets of a segment of another snapshot, which is not empty. */
-        boolean hasAllOf(Segment segment) {
-            return segment.count() > 0
-                    && BackupBlock.spanOf(blocksOf(segment)) == segment.count()
-                    && hasSameGeneration(segment);
+        /**
+         * Returns the blocks that make up all of a segment of a later snapshot, or none. They may
+         * be those of the segments that were merged into it, unless the merge removed entries.
+         */
+        List<BackupBlock> completeCopyOf(Part later, Segment segment) {
+            List<BackupBlock> found = List.of();
+            if (hasSameGeneration(segment)) {
+                found = blocksOf(segment);
+            } else if (segment.isCompacted() && !segment.mayHaveLostKeys()) {
+                found = blocksWithin(later.baseOffsetOf(segment), segment.count());
+            }
+            return BackupBlock.spanOf(found) == segment.count()
+                            && BackupBlock.entriesIn(found) == segment.entries()
+                    ? found
+                    : List.of();
+        }
+
+        private List<BackupBlock> blocksWithin(long base, long count) {
+            return blocksByTopicOffset().subMap(base, base + count).entrySet().stream()
+                    .filter(block -> block.getKey() + block.getValue().span() <= base + count)
+                    .map(Map.Entry::getValue)
+                    .toList();
+        }
+
+        private long baseOffsetOf(Segment segment) {
+            return baseOffset()
+                    + segments().stream()
+                            .filter(own -> own.number() < segment.number())
+                            .mapToLong(Segment::count)
+                            .sum();
         }
 
         /** The blocks at the start of a segment that both have. */

@@ -346,7 +346,7 @@ final class BackupRun {
                 if (!blocks.isEmpty() && BackupBlock.spanOf(blocks) <= segment.count()) {
                     part.blocks().put(segment.number(), new ArrayList<>(blocks));
                 }
-            } else if (!earlier(part).hasAllOf(segment)) {
+            } else if (earlier(part).completeCopyOf(part, segment).isEmpty()) {
                 // Fails before anything is copied.
                 checkMayBeSkipped(part, segment);
             }

@@ -219,13 +219,13 @@ final class PartitionCopy {
             Segment segment = segments.get(at);
             if (!segment.isLost()) {
                 isSameHistory |= !part.sharedBlocks(earlier, segment).isEmpty();
-            } else if (earlier.hasAllOf(segment)
-                    && !(segment.isGivenUp() && part.mayHaveLostKeys())) {
+            } else if (!(segment.isGivenUp() && part.mayHaveLostKeys())) {
                 var blocks = new ArrayList<BackupBlock>();
-                for (BackupBlock block : earlier.blocksOf(segment)) {
+                for (BackupBlock block : earlier.completeCopyOf(part, segment)) {
                     stored(block).ifPresent(blocks::add);
                 }
-                if (BackupBlock.spanOf(blocks) == segment.count()
+                if (!blocks.isEmpty()
+                        && BackupBlock.spanOf(blocks) == segment.count()
                         && (isSameHistory || endsAtSameTime(segment, blocks))) {
                     segment.markPresent();
                     part.blocks().put(segment.number(), blocks);

@@ -6,6 +6,9 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupCommands;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.GiveUpSegment;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.SegmentStore;
@@ -189,6 +192,51 @@ final class ScriptedPackedRestoresTest {
                 });
     }
 
+    @Test
+    void lostMergedSegmentIsTakenFromASnapshotOfItsParts() {
+        run(
+                script -> {
+                    script.clients.insist(new Command.Replicas(TOPIC, 1));
+                    script.pauseCleaners(TOPIC, 600_000);
+                    fillSegments(script);
+                    script.backUp(dir);
+                    var original = Backups.read(script.clients, TOPIC);
+                    script.pauseCleaners(TOPIC, 0);
+                    time.runFor(20_000);
+                    loseAMergedSegment(script);
+
+                    backUp(script, command -> 0);
+                    backUp(script, command -> 0);
+
+                    restore(script, 3, COPY, command -> {});
+                    assertThat(Backups.read(script.clients, COPY))
+                            .hasSize(SEGMENTS)
+                            .isEqualTo(original);
+                });
+    }
+
+    private void loseAMergedSegment(Script script) {
+        TopicMetadata topic = script.topic();
+        SegmentMetadata merged =
+                topic.segments().stream()
+                        .filter(SegmentMetadata::isMergeOnly)
+                        .reduce((one, next) -> next)
+                        .orElseThrow();
+        Machine holder = script.cluster.machine(merged.replicas().get(0));
+        holder.kill();
+        holder.wipe();
+        holder.start();
+        time.runFor(8_000);
+        Consensus consensus = script.cluster.consensus;
+        assertThat(script.segment(merged.number()).isLost(consensus.state())).isTrue();
+        if (topic.lastSegment().leaderNode() == holder.id) {
+            // Nothing proves that the open segment was still empty.
+            var open = new SegmentId(TOPIC, topic.lastSegment().number());
+            consensus.leader().orElseThrow().propose(new GiveUpSegment(open, topic.id(), true));
+            time.runFor(500);
+        }
+    }
+
     /** Leaves segments that are old enough to be merged. */
     private void fillSegments(Script script) {
         for (int i = 0; i < SEGMENTS; i++) {
@@ -233,6 +281,10 @@ final class ScriptedPackedRestoresTest {
     }
 
     private void restore(Script script, String name, Consumer<Command> beforeEach) {
+        restore(script, 1, name, beforeEach);
+    }
+
+    private void restore(Script script, int snapshot, String name, Consumer<Command> beforeEach) {
         Clients clients = script.clients;
         Function<Command, Future<Reply>> send =
                 command -> {
@@ -242,8 +294,10 @@ final class ScriptedPackedRestoresTest {
         var commands = new BackupCommands(dir);
         var result =
                 BlockingClient.start(
-                        clients, send, link -> commands.restore(link, 1, Map.of(TOPIC, name)));
-        assertThat(clients.await(result)).isEqualTo(new BackupCommands.Result(1, ""));
+                        clients,
+                        send,
+                        link -> commands.restore(link, snapshot, Map.of(TOPIC, name)));
+        assertThat(clients.await(result)).isEqualTo(new BackupCommands.Result(snapshot, ""));
     }
 
     private static Command numbered() {
