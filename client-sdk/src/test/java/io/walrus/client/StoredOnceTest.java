@@ -12,6 +12,7 @@ import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.scripted.ScriptedServer;
@@ -404,6 +405,43 @@ class StoredOnceTest {
         await(created.get().send(new Command.State("t")));
         await(vertx.undeploy(id));
         assertThat(failureOf(put).kind()).isEqualTo(Kind.CLOSED);
+    }
+
+    @Test
+    void producerAsksOnlyForTheLeaderOfAnOldTopicAndFallsBackOnTheState() {
+        ScriptedServer server =
+                keep(
+                        ScriptedServer.start(
+                                vertx,
+                                (conversation, request) ->
+                                        conversation.reply(asOldTopic(request))));
+
+        await(client(server).put("t", Buffer.buffer("a")));
+
+        assertThat(server.received())
+                .filteredOn(
+                        request ->
+                                request instanceof Command.State
+                                        || request instanceof RecordCommand.Leader)
+                .containsExactly(
+                        new Command.State("t"),
+                        new RecordCommand.Leader("t"),
+                        new RecordCommand.Leader("t"),
+                        new Command.State("t"));
+    }
+
+    /** Rolls over at each append until segment 3, where it refuses LEADER. */
+    private Reply asOldTopic(Request request) {
+        Command command = ((Command) request).unpinned();
+        if (command instanceof Command.AppendNumbered) {
+            return segment.getAndIncrement() < 3
+                    ? new Reply.Err(ErrorCode.NO_LEADER, "sealed")
+                    : new Reply.Place(3, 0);
+        }
+        if (command instanceof RecordCommand.Leader && segment.get() == 3) {
+            return new Reply.Err(ErrorCode.NO_COMMAND, "LEADER");
+        }
+        return new Reply.Json("{\"merged_segments\":{},\"current_segment\":" + segment + "}");
     }
 
     private WalrusClient client(
