@@ -25,10 +25,11 @@ public final class BackupHandlers implements VerbTable.Feature {
     private final BackupPauses pauses;
     private final Restores restores;
 
-    public BackupHandlers(BackupReads backups, BackupPauses pauses, Restores restores) {
+    public BackupHandlers(
+            BackupReads backups, SegmentDumps dumps, BackupPauses pauses, Restores restores) {
 
         this.backups = backups;
-        this.dumps = backups.dumps();
+        this.dumps = dumps;
         this.pauses = pauses;
         this.restores = restores;
     }

@@ -58,11 +58,12 @@ public final class ReadHandlers implements VerbTable.Feature {
             MetadataService metadata,
             SegmentReads stored,
             SegmentReader segments,
+            SegmentDumps dumps,
             RoutedReads reads) {
         this.metadata = metadata;
         this.stored = stored;
         this.segments = segments;
-        this.dumps = new SegmentDumps(metadata, segments, stored);
+        this.dumps = dumps;
         this.reads = reads;
     }
 

@@ -45,6 +45,7 @@ import io.walrus.node.operation.cursor.SharedCursors;
 import io.walrus.node.operation.group.Groups;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.operation.read.EntryCounter;
+import io.walrus.node.operation.read.SegmentDumps;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.read.TopicReads;
 import io.walrus.node.operation.routed.EntryProbe;
@@ -140,6 +141,7 @@ public final class DataPlaneWiring {
     private final Rebalancer rebalancer;
     private final SegmentPacker packer;
     private final Cleaner cleaner;
+    private final SegmentDumps dumps;
     private final Scrubber scrubber;
     private final RoutedDataPlane.Operations operations;
     private final WaitHandlers waits;
@@ -285,6 +287,7 @@ public final class DataPlaneWiring {
                 new RetentionMonitor(
                         self, metadata, sizes, readers, rollover, removal, survey, scheduler);
 
+        this.dumps = new SegmentDumps(metadata, reads, store.reads());
         this.cleaner =
                 new Cleaner(
                         new CleanerNode(
@@ -292,6 +295,7 @@ public final class DataPlaneWiring {
                                 metadata,
                                 store,
                                 reads,
+                                dumps,
                                 replication,
                                 survey,
                                 liveNodes,
@@ -368,7 +372,7 @@ public final class DataPlaneWiring {
         table.fill(
                 waits,
                 losses,
-                new ReadHandlers(metadata, store.reads(), reads, operations.reads()),
+                new ReadHandlers(metadata, store.reads(), reads, dumps, operations.reads()),
                 new OffsetHandlers(offsets),
                 new SharedCursorHandlers(cursors, new CursorSkip(metadata, cursors, reads, bounds)),
                 new NamedCursorHandlers(named, delegations),
@@ -396,13 +400,8 @@ public final class DataPlaneWiring {
                 new ScrubHandlers(metadata, peers, scrubber, scheduler),
                 new SetAsideHandlers(metadata, store.setAside()),
                 new BackupHandlers(
-                        new BackupReads(
-                                metadata,
-                                reads,
-                                cursors,
-                                named,
-                                store.reads(),
-                                partitionTransactions),
+                        new BackupReads(metadata, reads, cursors, named, partitionTransactions),
+                        dumps,
                         new BackupPauses(
                                 self, metadata, peers, cleaner::pause, transactions::pauseCommits),
                         restores));

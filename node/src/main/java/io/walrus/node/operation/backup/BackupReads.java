@@ -15,13 +15,11 @@ import io.walrus.node.operation.append.PartitionTransactions;
 import io.walrus.node.operation.append.PartitionTransactions.Cut;
 import io.walrus.node.operation.cursor.NamedCursors;
 import io.walrus.node.operation.cursor.SharedCursors;
-import io.walrus.node.operation.read.SegmentDumps;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
-import io.walrus.node.storage.read.SegmentReads;
 import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -40,7 +38,6 @@ public final class BackupReads {
     private final SegmentReader reads;
     private final SharedCursors cursors;
     private final NamedCursors named;
-    private final SegmentDumps dumps;
 
     private final PartitionTransactions transactions;
     private final SharedRounds<Boolean> catchUps;
@@ -50,7 +47,6 @@ public final class BackupReads {
             SegmentReader reads,
             SharedCursors cursors,
             NamedCursors named,
-            SegmentReads local,
             PartitionTransactions transactions) {
         this.metadata = metadata;
         this.reads = reads;
@@ -59,11 +55,6 @@ public final class BackupReads {
 
         this.transactions = transactions;
         this.catchUps = new SharedRounds<>(metadata::catchUp);
-        this.dumps = new SegmentDumps(metadata, reads, local);
-    }
-
-    public SegmentDumps dumps() {
-        return dumps;
     }
 
     /**

@@ -5,6 +5,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.operation.read.SegmentDumps;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.segment.replica.Replication;
@@ -34,6 +35,7 @@ public record CleanerNode(
         MetadataService metadata,
         SegmentStore store,
         SegmentReader reader,
+        SegmentDumps dumps,
         Replication replication,
         NodeSurvey survey,
         Supplier<Set<Integer>> liveNodes,

@@ -2,7 +2,6 @@ package io.walrus.node.segment.compaction;
 
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.read.SegmentDumps;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.replica.Throttle;
 import io.walrus.node.storage.format.EntryHeader;
@@ -65,7 +64,6 @@ final class SegmentScanner {
     private final Throttle throttle;
     private final LongConsumer afterStep;
     private final TimeSlice slice;
-    private final SegmentDumps dumps;
 
     /** Whether the node took appends when the current step began. */
     private boolean isBusy;
@@ -88,7 +86,7 @@ final class SegmentScanner {
         this.node = node;
         this.throttle = throttle;
         this.afterStep = afterStep;
-        this.dumps = new SegmentDumps(node.metadata(), node.reader(), node.store().reads());
+
         this.slice = new TimeSlice(node.scheduler());
     }
 
@@ -213,7 +211,7 @@ final class SegmentScanner {
 
         private CompletionStage<ReadResult> read() {
             return keepsProducers && !isFiltered
-                    ? dumps.read(segment, offset, this)
+                    ? node.dumps().read(segment, offset, this)
                     : node.reader().read(segment, offset, false, this);
         }
 
