@@ -11,7 +11,8 @@ import java.util.Objects;
  */
 public record Replica(int node, String storeId) {
     public Replica {
-        Objects.requireNonNull(storeId, "storeId");
+        // Each seal would otherwise leave its own copies of these few strings in the metadata.
+        storeId = Objects.requireNonNull(storeId, "storeId").intern();
     }
 
     /** Returns whether the node is a member of the cluster and still has this store. */
