@@ -1,7 +1,5 @@
 package io.walrus.metadata;
 
-import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -53,10 +51,7 @@ public record PatchProducers(
     public PatchProducers {
         Objects.requireNonNull(topic, "topic");
         pieces = List.copyOf(pieces);
-        long bytes =
-                pieces.stream()
-                        .mapToLong(one -> (long) one.added().length + one.to - one.from)
-                        .sum();
+        long bytes = lengthOf(pieces);
         if (segment < baseSegment || bytes > ProducerCheckpoint.BYTES_MAX) {
             throw new IllegalArgumentException(
                     "a patch must result in a segment >= %d and at most %d bytes, got %d and %d"
@@ -100,24 +95,33 @@ public record PatchProducers(
                 || pieces.stream().anyMatch(piece -> piece.to > old.length)) {
             return Optional.empty();
         }
-        var next = new ByteArrayOutputStream();
+        var next = new byte[(int) lengthOf(pieces)];
+        int at = 0;
         for (Piece piece : pieces) {
-            next.writeBytes(piece.added());
-            next.write(old, piece.from, piece.to - piece.from);
+            byte[] added = piece.added();
+            System.arraycopy(added, 0, next, at, added.length);
+            System.arraycopy(old, piece.from, next, at + added.length, piece.to - piece.from);
+            at += added.length + piece.to - piece.from;
         }
-        return Optional.of(ProducerCheckpoint.of(segment, next.toByteArray()));
+        return Optional.of(ProducerCheckpoint.of(segment, next));
+    }
+
+    private static long lengthOf(List<Piece> pieces) {
+        return pieces.stream()
+                .mapToLong(one -> (long) one.added().length + one.to - one.from)
+                .sum();
     }
 
     /** Looks for a block of the old bytes at each position, and extends each match to its end. */
     private static List<Piece> piecesOf(byte[] next, byte[] old) {
-        Map<ByteBuffer, Integer> blocks = new HashMap<>();
+        Map<String, Integer> blocks = new HashMap<>();
         for (int from = 0; from + BLOCK_BYTES <= old.length; from += BLOCK_BYTES) {
-            blocks.putIfAbsent(ByteBuffer.wrap(old, from, BLOCK_BYTES), from);
+            blocks.putIfAbsent(base64Of(old, from, from + BLOCK_BYTES), from);
         }
         var pieces = new ArrayList<Piece>();
         int done = 0;
         for (int at = 0; at + BLOCK_BYTES <= next.length; at = Math.max(at + 1, done)) {
-            Integer from = blocks.get(ByteBuffer.wrap(next, at, BLOCK_BYTES));
+            Integer from = blocks.get(base64Of(next, at, at + BLOCK_BYTES));
             if (from != null) {
                 int mismatch = Arrays.mismatch(next, at, next.length, old, from, old.length);
                 int length = mismatch < 0 ? next.length - at : mismatch;
