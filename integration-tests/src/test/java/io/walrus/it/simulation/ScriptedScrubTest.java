@@ -212,7 +212,7 @@ final class ScriptedScrubTest {
                     var segment = StoredSegment.of(script.topic(), number);
                     ScrubStore scrubs = node(only).store().scrubs();
 
-                    // The time stands still, because a sync would wait for a descriptor.
+                    // The clock is not advanced, because a sync would wait for a descriptor.
                     only.disk().limitOpenFiles(0);
                     for (int attempt = 0; attempt < 100; attempt++) {
                         assertThatThrownBy(() -> scrubs.verify(segment, ScrubStore.Rest.ALL, 1))
