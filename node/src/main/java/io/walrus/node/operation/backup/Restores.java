@@ -122,7 +122,8 @@ public final class Restores {
                     "expected a step of a restore as 'walrus restore' sends it, got: "
                             + String.valueOf(invalid.getMessage()).lines().findFirst().orElse(""));
         }
-        String content = isCompacted ? "a compacted topic" : "a backup with transactions";
+        String content =
+                isCompacted ? "a compacted topic or merged segments" : "a backup with transactions";
         return isCompacted || hasTransactions
                 ? upToDate()
                         .thenAccept(view -> checkLevel(content, view))
@@ -281,7 +282,7 @@ public final class Restores {
                             .formatted(load.partition(), load.topicId()));
         }
         if (load.generation() > 0) {
-            checkLevel("a compacted topic", view);
+            checkLevel("a compacted topic or merged segments", view);
         } else if (load.compresses()) {
             checkLevel("a compressed segment", view);
         }
