@@ -125,8 +125,8 @@ final class WarmUp {
             LocalCluster scratch =
                     ScratchNodes.cluster(
                             vertx, Files.createDirectory(dir), size, token, this::matchRealNode);
-            // An operator would take their Raft warnings for those of the real cluster.
-            LoggingBackend.muteRaft(
+            // An operator would take their warnings for those of the real cluster.
+            LoggingBackend.mute(
                     ScratchNodes.mentions(
                             scratch.nodes().stream().map(WalrusNode::options).toList()));
             try {
@@ -138,7 +138,7 @@ final class WarmUp {
             }
         } finally {
             vertx.close().await();
-            LoggingBackend.muteRaft(message -> false);
+            LoggingBackend.mute(message -> false);
             deleteDirectory();
         }
     }

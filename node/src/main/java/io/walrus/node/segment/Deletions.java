@@ -26,4 +26,7 @@ public interface Deletions {
 
     /** Sets who finds and adds the data again after its deletion has failed. */
     void whenFailed(Runnable listener);
+
+    /** Leaves the rest to the next start, because the store is about to close. */
+    void stop();
 }

@@ -85,6 +85,10 @@ public final class RemovedSegments {
         return sweeps.ticker();
     }
 
+    public void stop() {
+        deletions.stop();
+    }
+
     /** Looks at the topics that have changed only. */
     public synchronized void onChange(ViewChange change) {
         boolean isFirst = last == null;

@@ -279,6 +279,7 @@ public final class Maintenance {
         requests.participants().stop();
         monitors.forEach(Ticker::stop);
         segments.cleaner().stop();
+        segments.removed().stop();
         copies.rebalancer().stop();
         copies.packer().stop();
         copies.scrubber().stop();

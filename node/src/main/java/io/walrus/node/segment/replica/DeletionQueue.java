@@ -47,6 +47,7 @@ public final class DeletionQueue implements Deletions {
     private final Set<StoredSegment> segments = new LinkedHashSet<>();
     private final Set<StoredTopic> topics = new LinkedHashSet<>();
     private volatile Runnable whenFailed = () -> {};
+    private volatile boolean isStopped;
 
     public DeletionQueue(SegmentStore store, Scheduler scheduler, BooleanSupplier isNearlyFull) {
         this.store = store;
@@ -97,8 +98,13 @@ public final class DeletionQueue implements Deletions {
         whenFailed = listener;
     }
 
+    @Override
+    public void stop() {
+        isStopped = true;
+    }
+
     private CompletionStage<?> deleteNext() {
-        if (isEmpty()) {
+        if (isStopped || isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
         CompletionStage<Long> batch = store.onWorker(this::deleteBatch);
@@ -135,6 +141,9 @@ public final class DeletionQueue implements Deletions {
     }
 
     private CompletionStage<Void> failed(Throwable failure) {
+        if (isStopped) {
+            return CompletableFuture.completedStage(null);
+        }
         failures.failed(Refusals.of(failure).message());
         whenFailed.run();
         return throttle.after(BATCH_BYTES);

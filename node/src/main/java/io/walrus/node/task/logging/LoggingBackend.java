@@ -33,10 +33,10 @@ public final class LoggingBackend {
         NodeLogging.toFile(logFile);
     }
 
-    /** Drops the matching messages of the Raft library. Each call replaces the previous one. */
-    public static void muteRaft(Predicate<String> messages) {
+    /** Drops the matching messages. Each call replaces the previous one. */
+    public static void mute(Predicate<String> messages) {
         if (isLogback()) {
-            NodeLogging.muteRaft(messages);
+            NodeLogging.mute(messages);
         }
     }
 

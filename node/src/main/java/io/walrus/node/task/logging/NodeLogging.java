@@ -37,12 +37,12 @@ public final class NodeLogging {
 
     private static final String RAFT_LIBRARY = "com.alipay";
 
-    /** Matches the messages of the Raft library that are not logged. */
+    /** Matches the messages that are not logged. */
     private static volatile Predicate<String> isMuted = message -> false;
 
     private NodeLogging() {}
 
-    static void muteRaft(Predicate<String> messages) {
+    static void mute(Predicate<String> messages) {
         isMuted = messages;
     }
 
@@ -132,8 +132,7 @@ public final class NodeLogging {
     private static final class MutedMessages extends Filter<ILoggingEvent> {
         @Override
         public FilterReply decide(ILoggingEvent event) {
-            return event.getLoggerName().startsWith(RAFT_LIBRARY)
-                            && isMuted.test(String.valueOf(event.getFormattedMessage()))
+            return isMuted.test(String.valueOf(event.getFormattedMessage()))
                     ? FilterReply.DENY
                     : FilterReply.NEUTRAL;
         }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,6 +66,23 @@ final class DeletionQueueTest {
         assertThat(left()).isEqualTo(SEGMENTS - 64);
         advance(10);
         assertThat(left()).isEqualTo(SEGMENTS - 128);
+    }
+
+    @Test
+    void stopEndsTheDeletionsWithoutAFailure() {
+        var failures = new AtomicInteger();
+        queue.whenFailed(failures::incrementAndGet);
+        for (int number = 1; number <= SEGMENTS; number++) {
+            queue.add(OLD.segment(number));
+        }
+
+        queue.stop();
+        open.store().close();
+        advance(0);
+
+        assertThat(failures).hasValue(0);
+        assertThat(queue.isIdle()).isTrue();
+        assertThat(queue.backlog()).isPositive();
     }
 
     @Test
