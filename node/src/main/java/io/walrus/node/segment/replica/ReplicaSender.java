@@ -71,6 +71,7 @@ final class ReplicaSender {
     private boolean isReading;
     private boolean isPausing;
     private boolean isClosed;
+    private boolean expectsRefusals;
     private long pauseMillis = RETRY_MILLIS_MIN;
 
     /** Grows whenever entries are sent again, so that answers to the first try are told apart. */
@@ -184,7 +185,7 @@ final class ReplicaSender {
         synchronized (this) {
             inFlightBytes -= bytes;
             isConfirmed = has >= to && from <= confirmed;
-            isOpen = !isClosed;
+            isOpen = !isClosed && !expectsRefusals;
             if (isConfirmed && to > confirmed) {
                 confirmed = to;
                 progressNanos = scheduler.nanoTime();
@@ -293,6 +294,11 @@ final class ReplicaSender {
     /** Whether the replica stores nothing, or is far behind. */
     synchronized boolean isLagging() {
         return confirmed < end && scheduler.nanoTime() - caughtUpNanos > LAG_NANOS_MAX;
+    }
+
+    /** A seal may overtake the last entries. It copies them, and reports its own failures. */
+    synchronized void expectRefusals() {
+        expectsRefusals = true;
     }
 
     /** Sends nothing more. */

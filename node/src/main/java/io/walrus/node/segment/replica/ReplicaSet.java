@@ -167,6 +167,10 @@ final class ReplicaSet implements ReplicaFeed {
                 .toList();
     }
 
+    void expectRefusals() {
+        senders.values().forEach(ReplicaSender::expectRefusals);
+    }
+
     void close() {
         isClosed = true;
         senders.forEach(

@@ -239,6 +239,7 @@ public final class Replication implements Replicas {
     @Override
     public CompletionStage<List<Replica>> seal(
             StoredSegment segment, SegmentMetadata known, long count, Stalls.Work work) {
+        Optional.ofNullable(open.get(segment)).ifPresent(ReplicaSet::expectRefusals);
         SealQuorum.Targets targets =
                 SealTargets.withSpares(metadata::view, known, known.replicas(), this::liveWithSelf);
         return SealQuorum.of(links, segment, known.state(), count, self.nodeId(), targets, work);
