@@ -82,6 +82,11 @@ final class MergePlan {
         return (long) (facts.size(input.segment()).bytes() * kept);
     }
 
+    /** Kafka consumers detect a restore by where the segments without a leader's boot end. */
+    static boolean crossesRestore(SegmentMetadata one, SegmentMetadata other) {
+        return (one.leaderBoot() == 0) != (other.leaderBoot() == 0);
+    }
+
     private void add(Input input) {
         long bytes = bytesOf(facts, input);
         boolean staysAlone =
@@ -106,6 +111,7 @@ final class MergePlan {
         return run.isEmpty()
                 || (input.segment().loss() != Loss.TAIL
                         && run.get(0).segment().loss() != Loss.TAIL
+                        && !crossesRestore(run.get(0).segment(), input.segment())
                         && runBytes + bytes <= bytesMax
                         && runRecords + input.survivors() <= partOf(rule.entries())
                         && (runRecords == 0

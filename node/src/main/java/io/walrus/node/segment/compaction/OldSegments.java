@@ -132,11 +132,8 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
             boolean outweighs =
                     length > 0 && size.bytes() > Math.max(CHEAP_BYTES_MAX, 2 * run.bytes);
             run.add(segment, size);
-            // Kafka consumers detect a restore by where the segments without a leader's boot end.
-            boolean crossesRestore =
-                    (segment.leaderBoot() == 0) != (all.get(end - 1).leaderBoot() == 0);
             if (outweighs
-                    || crossesRestore
+                    || MergePlan.crossesRestore(segment, all.get(end - 1))
                     || !isOld(facts, segment, all.size() - end + length)
                     || !isMergeable(facts, segment)
                     || !fits(facts, run, newer)) {

@@ -36,6 +36,7 @@ final class CompactionPlanTest {
     private RetentionRule rule = RetentionRule.EVERYTHING;
     private int unreadable;
     private int unmergeable;
+    private int restored;
 
     @Test
     void passIsDueOnceTheDirtyRatioIsExceeded() {
@@ -145,6 +146,14 @@ final class CompactionPlanTest {
         assertThat(runs(all)).containsExactly(List.of(1, 2), List.of(3, 4), List.of(5));
     }
 
+    @Test
+    void runEndsWhereTheRestoredSegmentsEnd() {
+        restored = 2;
+        seal(10, 10, 10, 10);
+
+        assertThat(runs(Set.of(1, 2, 3, 4))).containsExactly(List.of(1, 2), List.of(3, 4));
+    }
+
     /** The changed segments lose half of their records. */
     private List<List<Integer>> runs(Set<Integer> changed) {
         List<Input> inputs =
@@ -170,7 +179,16 @@ final class CompactionPlanTest {
 
     private SegmentMetadata next(SegmentState state, OptionalLong count) {
         var base = OptionalLong.of(10L * sealed.size());
-        return new SegmentMetadata(sealed.size() + 1, base, state, 1, 1, "s", 1, List.of(1), count);
+        return new SegmentMetadata(
+                sealed.size() + 1,
+                base,
+                state,
+                1,
+                1,
+                "s",
+                sealed.size() < restored ? 0 : 1,
+                List.of(1),
+                count);
     }
 
     private void cleanedUpTo(long offset) {
