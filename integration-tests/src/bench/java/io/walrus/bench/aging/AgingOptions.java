@@ -25,7 +25,7 @@ final class AgingOptions {
               --scrubbed-mib N    background: the data that each node scans (256)
               --deleted N         background: the segments that each round deletes (3000)
               --seconds S         background: the longest window of appends (8)
-              --limit S           the longest time to write segments or to await background work (1800)
+              --limit S           the longest time to write segments or to await background work (3600)
               --jvm 'FLAGS'       more flags for the nodes' JVMs
               --check             exit with 1 if a target is missed
               --dir DIR           where the nodes store their data (target/bench-data)
@@ -45,7 +45,7 @@ final class AgingOptions {
     int scrubbedMib = 256;
     int deletedSegments = 3_000;
     Duration window = Duration.ofSeconds(8);
-    Duration limit = Duration.ofMinutes(30);
+    Duration limit = Duration.ofHours(1);
     String jvmFlags = "";
     boolean check;
     boolean listsRows;

@@ -15,6 +15,8 @@ import io.walrus.protocol.Retention;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -217,6 +219,39 @@ final class ScriptedRetentionTest {
                     assertThat(script.clients.insist(new Command.Get(TOPIC)))
                             .isEqualTo(new Reply.OkPayload(Buffer.buffer("a")));
                     assertThat(topic(script).firstSegment().baseOffset()).hasValue(1);
+                });
+    }
+
+    @Test
+    void busyNodeSpreadsTheRemovalsOfManyTopics() {
+        Script.run(
+                time,
+                1,
+                script -> {
+                    List<String> names =
+                            IntStream.range(0, 10).mapToObj(number -> "old" + number).toList();
+                    for (String name : names) {
+                        script.clients.insist(new Command.Register(name));
+                        for (int i = 0; i < 16; i++) {
+                            script.clients.insist(new Command.Append(name, Buffer.buffer("x")));
+                            script.clients.insist(new Command.Roll(name));
+                        }
+                    }
+                    time.runFor(10_000);
+                    script.append(List.of("busy"));
+                    var rule = Optional.of(new Retention(1, 0, 0, false));
+                    names.forEach(name -> script.clients.insist(new Command.Keep(name, rule)));
+
+                    var progress = new TreeSet<Long>();
+                    for (int i = 0; i < 100; i++) {
+                        script.append(List.of("busy"));
+                        progress.add(
+                                script.cluster.consensus.state().topics().values().stream()
+                                        .filter(topic -> topic.isRemoved(16))
+                                        .count());
+                    }
+
+                    assertThat(progress).endsWith(10L).hasSizeGreaterThan(7);
                 });
     }
 

@@ -18,6 +18,9 @@ public interface Deletions {
     /** The number of segments that wait. */
     int backlog();
 
+    /** How long the deletion of that many small segments pauses at the current pace. */
+    long millisFor(int segments);
+
     /** Whether all queued deletions have finished. */
     boolean isIdle();
 

@@ -282,10 +282,16 @@ public final class DataPlaneWiring {
                         memory.budget(NodeMemory.Use.READ_AHEAD),
                         load);
         this.scrubber = new Scrubber(self, metadata, store, scheduler, load, scrubbing);
+        var deletions =
+                new DeletionQueue(
+                        store,
+                        scheduler,
+                        () -> metadata.view().traitsOf(self.nodeId()).isNearlyFull());
         var removal = new SegmentRemoval(metadata, appends::saveProducersBefore, scheduler);
         var retention =
                 new RetentionMonitor(
-                        self, metadata, sizes, readers, rollover, removal, survey, scheduler);
+                        self, metadata, sizes, readers, rollover, removal, deletions, survey,
+                        scheduler);
 
         this.dumps = new SegmentDumps(metadata, reads, store.reads());
         this.cleaner =
@@ -321,11 +327,6 @@ public final class DataPlaneWiring {
                         waiters,
                         (place, millis, ended) -> waits().serveWatch(place, millis, ended));
 
-        var deletions =
-                new DeletionQueue(
-                        store,
-                        scheduler,
-                        () -> metadata.view().traitsOf(self.nodeId()).isNearlyFull());
         var restores =
                 new Restores(
                         self,

@@ -28,6 +28,7 @@ public final class AppendLoad {
     private long windowStartNanos;
     private long windowStartBytes;
     private double previousRate;
+    private long previousBytes;
 
     /**
      * @param appendedBytes the total so far
@@ -42,6 +43,11 @@ public final class AppendLoad {
     /** Returns whether nothing was appended for about half a second. */
     public boolean isIdle() {
         return bytesPerSecond() == 0;
+    }
+
+    /** Unlike {@link #isIdle}, this waits for a sample of its own after a time without any. */
+    synchronized boolean isSurelyIdle() {
+        return isIdle() && previousBytes == 0;
     }
 
     /** Returns what to charge a {@link Throttle} with the given rate for some bytes of work. */
@@ -62,6 +68,7 @@ public final class AppendLoad {
             return Math.max(previousRate, bytes * 1e9 / WINDOW_NANOS);
         }
         previousRate = nanos < STALE_NANOS ? bytes * 1e9 / nanos : 0;
+        previousBytes = bytes;
         windowStartNanos += nanos;
         windowStartBytes += bytes;
         return previousRate;

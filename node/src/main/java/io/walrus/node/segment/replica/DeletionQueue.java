@@ -29,10 +29,12 @@ import java.util.function.BooleanSupplier;
 public final class DeletionQueue implements Deletions {
 
     /** What a stream costs however small it is. */
-    private static final long STREAM_BYTES_MIN = 1 << 20;
+    private static final long STREAM_BYTES_MIN = 8 << 20;
 
-    private static final long BYTES_PER_SECOND = 256 * STREAM_BYTES_MIN;
-    private static final long BATCH_BYTES = 64 * STREAM_BYTES_MIN;
+    private static final long BYTES_PER_SECOND = 32 * STREAM_BYTES_MIN;
+    private static final long BATCH_BYTES = 4 * STREAM_BYTES_MIN;
+
+    private static final long UNPACED_BATCH_BYTES = 64 * STREAM_BYTES_MIN;
 
     /** The seals of other topics wait for a batch. */
     private static final int BATCH_ITEMS_MAX = 256;
@@ -99,6 +101,14 @@ public final class DeletionQueue implements Deletions {
     }
 
     @Override
+    public long millisFor(int count) {
+        return isPaced()
+                ? load.costToStayAhead(count * STREAM_BYTES_MIN, BYTES_PER_SECOND)
+                        / (BYTES_PER_SECOND / 1_000)
+                : 0;
+    }
+
+    @Override
     public void stop() {
         isStopped = true;
     }
@@ -117,7 +127,8 @@ public final class DeletionQueue implements Deletions {
         var someSegments = new ArrayList<StoredSegment>();
         var someTopics = new LinkedHashSet<StoredTopic>();
         long cost = 0;
-        while (cost < BATCH_BYTES
+        long costMax = isPaced() ? BATCH_BYTES : UNPACED_BATCH_BYTES;
+        while (cost < costMax
                 && someSegments.size() + someTopics.size() < BATCH_ITEMS_MAX
                 && !isEmpty()) {
             Optional<StoredSegment> segment = take(segments);
@@ -151,7 +162,11 @@ public final class DeletionQueue implements Deletions {
 
     /** A pause lasts at most a second, because the disk may fill up meanwhile. */
     private CompletionStage<Void> pause(long cost) {
-        return throttle.after(load.isIdle() || isUrgent() ? 0 : Math.min(cost, BYTES_PER_SECOND));
+        return throttle.after(isPaced() ? Math.min(cost, BYTES_PER_SECOND) : 0);
+    }
+
+    private boolean isPaced() {
+        return !load.isSurelyIdle() && !isUrgent();
     }
 
     private synchronized boolean isEmpty() {

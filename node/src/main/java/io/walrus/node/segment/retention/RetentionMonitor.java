@@ -11,6 +11,7 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.Deletions;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.format.StoredSegment;
@@ -20,6 +21,7 @@ import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -37,12 +39,18 @@ public final class RetentionMonitor {
     /** How long a disk must stay full before an oversized segment is removed to free it. */
     private static final long RESCUE_DELAY_MILLIS = 3_000;
 
+    /** The pauses after removals delay the other topics, so they are limited, also in total. */
+    private static final long PAUSE_MILLIS_MAX = 500;
+
+    private static final long PASS_PAUSES_MILLIS_MAX = 30_000;
+
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final TopicSizes sizes;
     private final Readers readers;
     private final Rollover rollover;
     private final SegmentRemoval removal;
+    private final Deletions deletions;
     private final NodeSurvey survey;
     private final FutureDates futureDates;
     private final Scheduler scheduler;
@@ -58,6 +66,7 @@ public final class RetentionMonitor {
     /** The topics that the current pass has not reached yet; used by one round at a time. */
     private Iterator<String> pass = Collections.emptyIterator();
 
+    private int passSize;
     private final DueTopics due = new DueTopics();
 
     /** The cluster's rule at the last change of the metadata. */
@@ -70,6 +79,7 @@ public final class RetentionMonitor {
             Readers readers,
             Rollover rollover,
             SegmentRemoval removal,
+            Deletions deletions,
             NodeSurvey survey,
             Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -79,6 +89,7 @@ public final class RetentionMonitor {
         this.readers = readers;
         this.rollover = rollover;
         this.removal = removal;
+        this.deletions = deletions;
         this.survey = survey;
         this.trimmed = new TrimmedSegments(self, metadata, sizes, rollover, removal, scheduler);
         this.futureDates = new FutureDates(survey.clock());
@@ -181,12 +192,13 @@ public final class RetentionMonitor {
     private CompletionStage<Void> applyNext() {
         if (!pass.hasNext()) {
             // A full disk concerns every topic.
-            pass =
+            List<String> names =
                     due.at(
-                                    survey.fullDisks().isEmpty()
-                                            ? survey.clock().latestMillis()
-                                            : Long.MAX_VALUE)
-                            .iterator();
+                            survey.fullDisks().isEmpty()
+                                    ? survey.clock().latestMillis()
+                                    : Long.MAX_VALUE);
+            pass = names.iterator();
+            passSize = names.size();
         }
         if (!pass.hasNext()) {
             return CompletableFuture.completedStage(null);
@@ -213,8 +225,23 @@ public final class RetentionMonitor {
                                                     .filter(TrimmedSegments::canFree)
                                                     .isPresent();
                             due.endCheck(name, isUnfinished ? 0 : nextMillis);
-                            return null;
-                        });
+                            return topic.get();
+                        })
+                .thenCompose(this::pauseAfter);
+    }
+
+    /** Each removal is a Raft write, and removing faster than the files go frees no space. */
+    private CompletionStage<Void> pauseAfter(TopicMetadata before) {
+        int removed =
+                StoredTopic.of(before)
+                        .knownIn(metadata.view())
+                        .map(now -> now.firstSegment().number() - before.firstSegment().number())
+                        .orElse(0);
+        if (removed == 0 || !pass.hasNext() || !survey.fullDisks().isEmpty()) {
+            return CompletableFuture.completedStage(null);
+        }
+        long millisMax = Math.min(PAUSE_MILLIS_MAX, PASS_PAUSES_MILLIS_MAX / passSize);
+        return scheduler.delay(Math.min(millisMax, deletions.millisFor(removed)));
     }
 
     private CompletionStage<Long> applyIfPlanned(StoredTopic stored) {

@@ -60,12 +60,13 @@ final class DeletionQueueTest {
     void appendsGetAPauseAfterEachBatch() {
         append(BUSY);
         deleteAll();
-        assertThat(left()).isEqualTo(SEGMENTS - 64);
 
-        advance(240);
-        assertThat(left()).isEqualTo(SEGMENTS - 64);
+        assertThat(left()).isEqualTo(SEGMENTS - 4);
+        advance(115);
+        assertThat(left()).isEqualTo(SEGMENTS - 4);
         advance(10);
-        assertThat(left()).isEqualTo(SEGMENTS - 128);
+        assertThat(left()).isEqualTo(SEGMENTS - 8);
+        assertThat(queue.millisFor(32)).isEqualTo(1_000);
     }
 
     @Test
