@@ -66,6 +66,10 @@ public final class RaftNode {
     /** With a timeout, JRaft would start a thread that wakes every millisecond and never ends. */
     private static final long NO_TIMEOUT = -1;
 
+    static {
+        SendBuffers.stopPooling();
+    }
+
     private final StoreIdentity identity;
     private final PeerId self;
     private final MetadataStateMachine stateMachine;
