@@ -24,7 +24,7 @@ final class AgingOptions {
               --batch N           producers: the records in a batch (50)
               --scrubbed-mib N    background: the data that each node scans (256)
               --deleted N         background: the segments that each round deletes (3000)
-              --seconds S         background: the longest window of appends (8)
+              --seconds S         background: the window of appends without background work (20)
               --limit S           the longest time to write segments or to await background work (3600)
               --jvm 'FLAGS'       more flags for the nodes' JVMs
               --check             exit with 1 if a target is missed
@@ -44,7 +44,7 @@ final class AgingOptions {
     int batchRecords = 50;
     int scrubbedMib = 256;
     int deletedSegments = 3_000;
-    Duration window = Duration.ofSeconds(8);
+    Duration window = Duration.ofSeconds(20);
     Duration limit = Duration.ofHours(1);
     String jvmFlags = "";
     boolean check;

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Compares the latency of durable, replicated appends with and without background work.
  *
  * <p>The harness polls the progress of that work. The window opens at the last poll that shows
- * none, and closes early if the work ends, so that idle time does not dilute the result. The window
+ * none, and closes when the work ends, so that idle time does not dilute the result. The window
  * without work has the same polls.
  */
 final class BackgroundRow {
@@ -71,7 +71,7 @@ final class BackgroundRow {
     private void warmUp(AgingCluster cluster) throws Exception {
         try (var appends = new SteadyAppends(cluster)) {
             long startNanos = System.nanoTime();
-            Duration time = options.window.multipliedBy(3);
+            Duration time = options.window;
             cluster.await(
                     "the warm-up",
                     time.plus(START_LIMIT),
@@ -156,9 +156,7 @@ final class BackgroundRow {
                         Work work = preparation.call();
                         for (Side side : sides) {
                             measure(cluster, work, side);
-                            if (side == Side.SUBJECT) {
-                                awaitEnd(cluster, work);
-                            }
+                            Machine.sync();
                         }
                     });
         }
@@ -172,10 +170,13 @@ final class BackgroundRow {
             long startNanos = isWorking ? start(cluster, work, doneBefore) : System.nanoTime();
             cluster.await(
                     "the window",
-                    options.window.plus(START_LIMIT),
-                    () ->
-                            (work.hasEnded().call() && isWorking)
-                                    || AgingCluster.hasPassed(options.window, startNanos));
+                    options.window.plus(options.limit),
+                    () -> {
+                        boolean hasEnded = work.hasEnded().call();
+                        return isWorking
+                                ? hasEnded
+                                : AgingCluster.hasPassed(options.window, startNanos);
+                    });
             double[] millis = appends.millisSince(startNanos);
             double done = work.done().call() - doneBefore;
             if (millis.length < APPENDS_MIN) {
@@ -188,6 +189,7 @@ final class BackgroundRow {
                     new Figure(work.name() + ": p99, ms", 1.5),
                     side,
                     millis[millis.length * 99 / 100]);
+            results.add(new Figure(work.name() + ": maximum, ms"), side, millis[millis.length - 1]);
             results.add(new Figure(work.name() + ": p50, ms"), side, millis[millis.length / 2]);
             results.add(new Figure(work.name() + ": appends in the window"), side, millis.length);
             results.add(
@@ -213,20 +215,5 @@ final class BackgroundRow {
                     return hasBegun;
                 });
         return idleNanos.get();
-    }
-
-    private void awaitEnd(AgingCluster cluster, Work work) throws Exception {
-        cluster.await(
-                "the " + work.name() + " to end",
-                options.limit,
-                () -> {
-                    results.noteSometimes(
-                            () ->
-                                    "the %s has done %.0f %s"
-                                            .formatted(
-                                                    work.name(), work.done().call(), work.unit()));
-                    return work.hasEnded().call();
-                });
-        Machine.sync();
     }
 }
