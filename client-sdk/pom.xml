@@ -26,6 +26,12 @@
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>
+    <!-- Only Codec.json needs it. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Only io.walrus.client.micrometer needs it. -->
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -136,6 +142,10 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <useModulePath>false</useModulePath>
+          <!-- Vert.x would use it for all JSON, and the client must work without it. -->
+          <classpathDependencyExcludes>
+            <exclude>com.fasterxml.jackson.core:jackson-databind</exclude>
+          </classpathDependencyExcludes>
         </configuration>
       </plugin>
       <plugin>

@@ -1,8 +1,9 @@
 /**
  * The Walrus client for Vert.x, with the wire protocol and the command line.
  *
- * <p>Start with {@link io.walrus.client.WalrusClient}. Micrometer and the libraries that the
- * command line needs are optional, so an application that uses only the client can leave them out.
+ * <p>Start with {@link io.walrus.client.WalrusClient}. Micrometer, Jackson Databind and the
+ * libraries that the command line needs are optional, so an application that uses only the client
+ * can leave them out.
  */
 module io.walrus.client {
     requires transitive io.vertx.core;
@@ -25,6 +26,7 @@ module io.walrus.client {
     requires static snappy.java;
     requires static org.jspecify;
     requires static micrometer.core;
+    requires static com.fasterxml.jackson.databind;
 
     exports io.walrus.cli;
     exports io.walrus.client;

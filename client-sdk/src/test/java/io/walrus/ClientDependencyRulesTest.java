@@ -91,6 +91,15 @@ class ClientDependencyRulesTest {
                     .dependOnClassesThat()
                     .resideInAnyPackage("io.micrometer..", "io.walrus.client.micrometer");
 
+    @ArchTest
+    static final ArchRule onlyTheJsonCodecUsesDatabind =
+            noClasses()
+                    .that()
+                    .doNotHaveSimpleName("JacksonJson")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAPackage("com.fasterxml.jackson.databind..");
+
     /** It ends silently at a member that is damaged or has not arrived yet. */
     @ArchTest
     static final ArchRule gzipIsNotReadWithTheJdk =

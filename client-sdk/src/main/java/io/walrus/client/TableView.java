@@ -9,18 +9,11 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.report.TopicState;
-import java.util.AbstractCollection;
-import java.util.AbstractMap;
-import java.util.AbstractSet;
-import java.util.Collection;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,10 +131,16 @@ public final class TableView {
 
     /**
      * Returns the keys and values as a read-only map, which changes with the view. Like that of a
-     * {@code ConcurrentHashMap}, an iteration has no order and may or may not see later changes.
+     * {@code ConcurrentHashMap}, an iteration has no order and may or may not see later changes. A
+     * lookup accepts a buffer, a byte array, or a string, which stands for its UTF-8 bytes.
      */
     public Map<Buffer, Buffer> asMap() {
-        return Collections.unmodifiableMap(new Values());
+        return Collections.unmodifiableMap(
+                new TableMap<>(
+                        this,
+                        TableView::bytesOf,
+                        row -> Objects.requireNonNull(row.key()),
+                        row -> row.record().payload()));
     }
 
     /**
@@ -304,69 +303,18 @@ public final class TableView {
         }
     }
 
-    /** Decodes each value when it is read. */
-    private final class Values extends AbstractMap<Buffer, Buffer> {
+    Set<Buffer> keys() {
+        checkOpen();
+        return rows.keys();
+    }
 
-        @Override
-        public @Nullable Buffer get(@Nullable Object key) {
-            return key instanceof Buffer bytes ? TableView.this.get(bytes) : null;
+    private static @Nullable Buffer bytesOf(Object key) {
+        if (key instanceof String text) {
+            return Buffer.buffer(text);
         }
-
-        @Override
-        public boolean containsKey(@Nullable Object key) {
-            return get(key) != null;
+        if (key instanceof byte[] array) {
+            return Buffer.buffer(array);
         }
-
-        @Override
-        public Set<Buffer> keySet() {
-            checkOpen();
-            return rows.keys();
-        }
-
-        @Override
-        public Set<Map.Entry<Buffer, Buffer>> entrySet() {
-            return new AbstractSet<>() {
-                @Override
-                public int size() {
-                    return keySet().size();
-                }
-
-                @Override
-                public Iterator<Map.Entry<Buffer, Buffer>> iterator() {
-                    return keySet().stream().flatMap(Values.this::mapping).iterator();
-                }
-
-                /** The default would promise a size, which may change during the stream. */
-                @Override
-                public Spliterator<Map.Entry<Buffer, Buffer>> spliterator() {
-                    return Spliterators.spliteratorUnknownSize(iterator(), Spliterator.CONCURRENT);
-                }
-            };
-        }
-
-        @Override
-        public Collection<Buffer> values() {
-            return new AbstractCollection<>() {
-                @Override
-                public int size() {
-                    return keySet().size();
-                }
-
-                @Override
-                public Iterator<Buffer> iterator() {
-                    return entrySet().stream().map(Map.Entry::getValue).iterator();
-                }
-
-                @Override
-                public Spliterator<Buffer> spliterator() {
-                    return Spliterators.spliteratorUnknownSize(iterator(), Spliterator.CONCURRENT);
-                }
-            };
-        }
-
-        private Stream<Map.Entry<Buffer, Buffer>> mapping(Buffer key) {
-            Buffer value = get(key);
-            return value == null ? Stream.empty() : Stream.of(Map.entry(key, value));
-        }
+        return key instanceof Buffer bytes ? bytes : null;
     }
 }

@@ -204,7 +204,11 @@ public final class TopicReader implements ReadStream<Entry> {
      */
     @Override
     public Pipe<Entry> pipe() {
-        Pipe<Entry> pipe = ReadStream.super.pipe();
+        return committing(ReadStream.super.pipe());
+    }
+
+    /** Makes the commits wait for the writes of a pipe that this reader's handler feeds. */
+    <T> Pipe<T> committing(Pipe<T> pipe) {
         return !hasCursor
                 ? pipe
                 : new ObservedPipe<>(pipe, write -> pipedWrite = write, this::commitAfterPipe);

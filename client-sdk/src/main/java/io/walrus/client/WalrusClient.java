@@ -116,6 +116,14 @@ public interface WalrusClient {
                 vertx, new CallerContextTransport(vertx, transport, options.getMetrics()), options);
     }
 
+    /**
+     * Returns a view of a topic or partition that encodes and decodes its keys and values. This
+     * method sends no request; use {@link #register(String)} to create the topic.
+     */
+    default <K, V> TypedTopic<K, V> topic(String name, Codec<K> keys, Codec<V> values) {
+        return new TypedTopic<>(this, name, keys, values);
+    }
+
     /** Creates a topic. Also succeeds if the topic already exists. */
     Future<Void> register(String topic);
 

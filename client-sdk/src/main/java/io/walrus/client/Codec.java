@@ -1,0 +1,107 @@
+package io.walrus.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import io.vertx.core.buffer.Buffer;
+import java.lang.reflect.Type;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.util.Objects;
+import java.util.function.Function;
+
+/**
+ * Converts the keys or values of a {@link TypedTopic} to and from bytes.
+ *
+ * <p>A codec must be thread-safe and must not block. It never receives null, and must not return
+ * it. A codec for keys must always encode equal keys to the same bytes, because partitions,
+ * compaction and tables compare the bytes.
+ */
+public interface Codec<T> {
+
+    /** Returns the bytes of a value, which must not be modified afterwards. */
+    Buffer encode(T value);
+
+    /** Returns the value of some bytes without modifying them, or throws if they are invalid. */
+    T decode(Buffer bytes);
+
+    /** Returns a codec that calls the given functions. */
+    static <T> Codec<T> of(Function<T, Buffer> encoder, Function<Buffer, T> decoder) {
+        Objects.requireNonNull(encoder, "encoder");
+        Objects.requireNonNull(decoder, "decoder");
+        return new Codec<>() {
+            @Override
+            public Buffer encode(T value) {
+                return encoder.apply(value);
+            }
+
+            @Override
+            public T decode(Buffer bytes) {
+                return decoder.apply(bytes);
+            }
+        };
+    }
+
+    /**
+     * Returns a codec for UTF-8. It rejects malformed bytes and unpaired surrogates, because
+     * replacing them would make different keys equal.
+     */
+    static Codec<String> string() {
+        return of(Codec::encodeUtf8, Codec::decodeUtf8);
+    }
+
+    /** Returns a codec that copies the bytes unchanged. */
+    static Codec<byte[]> bytes() {
+        return of(Buffer::buffer, Buffer::getBytes);
+    }
+
+    /**
+     * Returns a codec for the JSON of a class, such as a record. It uses the Jackson mapper of
+     * Vert.x, which you can configure through {@code DatabindCodec.mapper()}.
+     *
+     * @throws IllegalStateException if the application does not have Jackson Databind
+     */
+    static <T> Codec<T> json(Class<T> type) {
+        return jsonOf(type);
+    }
+
+    /** Like {@link #json(Class)}, for a generic type such as {@code List<Order>}. */
+    static <T> Codec<T> json(TypeReference<T> type) {
+        return jsonOf(type.getType());
+    }
+
+    private static <T> Codec<T> jsonOf(Type type) {
+        try {
+            return new JacksonJson<>(type);
+        } catch (NoClassDefFoundError missing) {
+            throw new IllegalStateException(
+                    "Codec.json needs Jackson Databind, which was not found; add the dependency"
+                            + " com.fasterxml.jackson.core:jackson-databind, and in a module also"
+                            + " 'requires com.fasterxml.jackson.databind'",
+                    missing);
+        }
+    }
+
+    private static Buffer encodeUtf8(String text) {
+        try {
+            ByteBuffer bytes = UTF_8.newEncoder().encode(CharBuffer.wrap(text.toCharArray()));
+            return Buffer.buffer(bytes.limit())
+                    .appendBytes(bytes.array(), bytes.arrayOffset(), bytes.limit());
+        } catch (CharacterCodingException malformed) {
+            throw new IllegalArgumentException(
+                    "expected Unicode text, got a string with an unpaired surrogate", malformed);
+        }
+    }
+
+    private static String decodeUtf8(Buffer bytes) {
+        ByteBuffer input = ByteBuffer.wrap(bytes.getBytes());
+        try {
+            return UTF_8.newDecoder().decode(input).toString();
+        } catch (CharacterCodingException malformed) {
+            throw new IllegalArgumentException(
+                    "expected UTF-8, got a malformed sequence at byte " + input.position(),
+                    malformed);
+        }
+    }
+}

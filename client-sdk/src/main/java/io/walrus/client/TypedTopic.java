@@ -1,0 +1,184 @@
+package io.walrus.client;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Partitioner;
+import io.walrus.protocol.TopicName;
+import io.walrus.protocol.TopicRecord;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A topic or partition with types for its keys and values. {@link WalrusClient#topic} creates it.
+ *
+ * <p>It is an immutable view of its client, with the same guarantees, and need not be closed. The
+ * cluster stores only bytes, and does not check the types. A null key stands for a record without a
+ * key, and a null value for a tombstone.
+ *
+ * <p>If a codec cannot encode an argument, the method throws the codec's exception and sends
+ * nothing. A record that cannot be decoded causes a {@link RecordDecodeException}.
+ */
+@SuppressWarnings("exports")
+public final class TypedTopic<K, V> {
+
+    private final WalrusClient client;
+    private final String name;
+    private final Codec<K> keys;
+    private final Codec<V> values;
+
+    TypedTopic(WalrusClient client, String name, Codec<K> keys, Codec<V> values) {
+        this.client = client;
+        this.name = TopicName.check(name);
+        this.keys = Objects.requireNonNull(keys, "keys");
+        this.values = Objects.requireNonNull(values, "values");
+    }
+
+    /** Returns the name of the topic or partition, for the client's other methods. */
+    public String name() {
+        return name;
+    }
+
+    /** Returns a view of the partition to which the topic currently assigns a key. */
+    public Future<TypedTopic<K, V>> partitionOf(K key) {
+        Buffer bytes = encodeKey(key);
+        return client.partitions(partitionName(0))
+                .map(count -> partitionName(Partitioner.ofKey(bytes, count)))
+                .map(partition -> client.topic(partition, keys, values));
+    }
+
+    /**
+     * Encodes a record, to which you can add headers and times. Use it for batches and for a {@link
+     * TopicWriter}.
+     */
+    public TopicRecord record(@Nullable K key, @Nullable V value) {
+        if (key == null && value == null) {
+            throw new IllegalArgumentException("a record needs a key or a value, got neither");
+        }
+        return TopicRecord.of(value == null ? null : encode(values, value))
+                .withKey(key == null ? null : encodeKey(key));
+    }
+
+    /**
+     * Decodes an entry of this topic, such as one from {@link TopicGroup#take}.
+     *
+     * @throws RecordDecodeException if its key or value is invalid
+     */
+    public TypedEntry<K, V> decode(RecordEntry entry) {
+        return new TypedEntry<>(
+                entry.key() == null ? null : keyOf(entry),
+                entry.value() == null ? null : valueOf(entry),
+                entry);
+    }
+
+    /** Appends a record, as {@link WalrusClient#appendRecord} does. */
+    public Future<RecordPlace> append(@Nullable K key, @Nullable V value) {
+        return client.appendRecord(name, record(key, value));
+    }
+
+    /** Appends a record as a part of a transaction. */
+    public Future<RecordPlace> append(Transaction transaction, @Nullable K key, @Nullable V value) {
+        return transaction.append(name, record(key, value));
+    }
+
+    /** Moves a named cursor past an entry of this topic, as a part of a transaction. */
+    public Future<Void> commitCursor(
+            Transaction transaction, String cursor, TypedEntry<K, V> last) {
+        if (!(last.raw() instanceof Entry read)) {
+            throw new IllegalArgumentException(
+                    "expected an entry from a reader, got one from a group; acknowledge it instead");
+        }
+        return transaction.commitCursor(name, cursor, read);
+    }
+
+    /** Creates a read stream, as {@link WalrusClient#reader} does. */
+    public TypedReader<K, V> reader(TopicReaderOptions options) {
+        return new TypedReader<>(this, client.reader(name, options));
+    }
+
+    /** Returns the handle with which you create and manage a group of this topic. */
+    public TopicGroup group(String group) {
+        return client.group(name, group);
+    }
+
+    /**
+     * Starts a worker, as {@link TopicGroup#work} does. A record that cannot be decoded fails its
+     * delivery without reaching the handler. It becomes a dead letter at the group's delivery
+     * limit, and keeps being redelivered if there is no limit.
+     */
+    public GroupWorker work(
+            String group,
+            GroupWorkerOptions options,
+            Function<TypedEntry<K, V>, Future<?>> handler) {
+        return group(group).work(options, handler.compose(this::decode));
+    }
+
+    /**
+     * Like {@link #work}, in a {@linkplain TopicGroup#workAtomically(GroupWorkerOptions,
+     * BiFunction) transaction} that also acknowledges the entry.
+     */
+    public GroupWorker workAtomically(
+            String group,
+            GroupWorkerOptions options,
+            BiFunction<TypedEntry<K, V>, Transaction, Future<?>> handler) {
+        return workAtomically(group, options, new TransactionOptions(), handler);
+    }
+
+    /**
+     * Like {@link #workAtomically(String, GroupWorkerOptions, BiFunction)}, with another timeout.
+     */
+    public GroupWorker workAtomically(
+            String group,
+            GroupWorkerOptions options,
+            TransactionOptions transactions,
+            BiFunction<TypedEntry<K, V>, Transaction, Future<?>> handler) {
+        Objects.requireNonNull(handler, "handler");
+        return group(group)
+                .workAtomically(
+                        options,
+                        transactions,
+                        (entry, transaction) -> handler.apply(decode(entry), transaction));
+    }
+
+    /** Opens a table with the default options. */
+    public Future<TypedTable<K, V>> table() {
+        return table(new TableViewOptions());
+    }
+
+    /** Opens a table, as {@link WalrusClient#table(String, TableViewOptions)} does. */
+    public Future<TypedTable<K, V>> table(TableViewOptions options) {
+        return client.table(name, options).map(view -> new TypedTable<>(this, view));
+    }
+
+    Buffer encodeKey(K key) {
+        return encode(keys, Objects.requireNonNull(key, "key"));
+    }
+
+    K keyOf(RecordEntry entry) {
+        return decodePart(keys, Objects.requireNonNull(entry.key()), "key", entry);
+    }
+
+    V valueOf(RecordEntry entry) {
+        return decodePart(values, Objects.requireNonNull(entry.value()), "value", entry);
+    }
+
+    /** A null from a codec would be mistaken for a tombstone. */
+    private static <T> Buffer encode(Codec<T> codec, T value) {
+        return Objects.requireNonNull(codec.encode(value), "the codec returned null");
+    }
+
+    private <T> T decodePart(Codec<T> codec, Buffer bytes, String part, RecordEntry entry) {
+        try {
+            return Objects.requireNonNull(codec.decode(bytes), "the codec returned null");
+        } catch (Exception failure) {
+            // A codec in another JVM language can throw checked exceptions too.
+            throw new RecordDecodeException(Partition.of(name).topic(), part, entry, failure);
+        }
+    }
+
+    private String partitionName(int index) {
+        return new Partition(Partition.of(name).topic(), index).name();
+    }
+}
