@@ -1,5 +1,8 @@
 # Alert rules for Walrus. The thresholds are starting points; adjust them to your cluster's disks and traffic.
 # WalrusTargetDown expects the scrape job to be named walrus.
+#
+# A reader's series moves to another node with each rollover, and may be absent for a scrape in between.
+# The rules about readers therefore drop the labels of the node, and look back two minutes.
 groups:
   - name: walrus
     rules:
@@ -112,18 +115,22 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} syncs slowly, which delays every durable acknowledgement."
       - alert: WalrusCursorLagGrowing
-        expr: deriv(walrus_cursor_lag[10m]) > 0 and walrus_cursor_lag > 10000
+        expr: >-
+          max by (job, topic, partition, cursor) (max_over_time(walrus_cursor_lag[2m])) > 10000
+          and deriv(max by (job, topic, partition, cursor) (max_over_time(walrus_cursor_lag[2m]))[10m:1m]) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "Cursor {{ $labels.cursor }} of topic {{ $labels.topic }} is slower than the producers."
       - alert: WalrusGroupBehind
-        expr: walrus_group_oldest_age_seconds > 600
+        expr: max by (job, topic, partition, group) (max_over_time(walrus_group_oldest_age_seconds[2m])) > 600
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} of topic {{ $labels.topic }} has too few workers, or they are down."
       - alert: WalrusKafkaLagGrowing
-        expr: deriv(walrus_kafka_group_lag[10m]) > 0 and walrus_kafka_group_lag > 10000
+        expr: >-
+          max by (job, topic, group) (max_over_time(walrus_kafka_group_lag[2m])) > 10000
+          and deriv(max by (job, topic, group) (max_over_time(walrus_kafka_group_lag[2m]))[10m:1m]) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -151,7 +158,7 @@ groups:
         annotations:
           summary: "A scrub has found damage on node {{ $labels.node }}. Check its disk; 'walrus cluster health' shows any damage that is not repaired."
       - alert: WalrusDeadLetters
-        expr: walrus_group_dead_letters > 0
+        expr: max by (job, topic, partition, group) (max_over_time(walrus_group_dead_letters[2m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} of topic {{ $labels.topic }} has entries that reached the delivery limit. 'walrus group redrive' delivers them again."

@@ -1,10 +1,13 @@
 package io.walrus.node.observe.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.assembly.options.NodeOption;
+import java.io.File;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -20,6 +23,7 @@ class DeploymentFilesTest {
 
     private static final Path ARCHIVE =
             Path.of(System.getProperty("walrus.root", ".."), "node", "src", "main", "archive");
+    private static final Path PROMETHEUS = ARCHIVE.resolve("deploy/prometheus");
 
     @Test
     void everyMetricExists() throws IOException {
@@ -44,12 +48,31 @@ class DeploymentFilesTest {
     }
 
     @Test
-    void everyAlertHasAUnitTest() throws IOException {
-        Path prometheus = ARCHIVE.resolve("deploy/prometheus");
+    void everyAlertIsTestedFiringAndQuiet() throws IOException {
+        Set<String> alerts = matches(PROMETHEUS, "- alert: (\\w+)");
+        String test = "alertname: (\\w+),?\\s+eval_time: \\w+,?\\s+exp_alerts:\\s+";
 
-        assertThat(matches(prometheus, "alertname: (\\w+)"))
-                .isNotEmpty()
-                .isEqualTo(matches(prometheus, "- alert: (\\w+)"));
+        assertThat(alerts).isNotEmpty();
+        assertThat(matches(PROMETHEUS, test + "- exp_labels")).as("firing").isEqualTo(alerts);
+        assertThat(matches(PROMETHEUS, test + "\\[]")).as("quiet").isEqualTo(alerts);
+    }
+
+    @Test
+    void promtoolPassesTheTestsOfTheAlerts() throws Exception {
+        assumeTrue(
+                Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
+                        .anyMatch(directory -> Files.isExecutable(Path.of(directory, "promtool"))),
+                "promtool is not on the PATH");
+
+        Process promtool =
+                new ProcessBuilder("promtool", "test", "rules", "walrus-alerts-test.yml")
+                        .directory(PROMETHEUS.toFile())
+                        .redirectErrorStream(true)
+                        .start();
+        String output =
+                new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+        assertThat(promtool.waitFor()).as(output).isZero();
     }
 
     @Test
