@@ -138,7 +138,12 @@ final class ClusterApi {
                 case "topic" -> reports.topicPages(query).topic(topic());
                 case "partitions" -> reports.topicPages(query).partitions(topic(), listing());
                 case "segments" -> reports.topicPages(query).segments(topicIfGiven(), listing());
-                case "cursors" -> reports.topicPages(query).cursors(topicIfGiven(), listing());
+                case "cursors" ->
+                        reports.topicPages(query)
+                                .cursors(
+                                        topicIfGiven(),
+                                        "true".equals(params.get("used")),
+                                        listing());
                 case "groups" -> reports.groupPages(query).groups(topicIfGiven(), listing());
                 case "group" -> group();
                 case "kafka-groups" ->

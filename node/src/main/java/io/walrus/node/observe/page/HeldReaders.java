@@ -66,12 +66,7 @@ final class HeldReaders {
         var rows = new ArrayList<CompletionStage<TransactionList.Reader>>();
         for (Reader reader : all) {
             long offset = Math.max(status.start(), reader.offset());
-            // Every partition has a shared cursor, but in most of them it never moves.
-            boolean isUnused =
-                    reader.name().equals(ReaderLags.SHARED)
-                            && offset == status.start()
-                            && offset < first;
-            if (offset <= first && !isUnused) {
+            if (offset <= first) {
                 String topic = ClientTopics.nameOf(partition);
                 rows.add(
                         TopicPages.lagAt(query, partition, entries, offset)
@@ -98,6 +93,7 @@ final class HeldReaders {
                 .forEach((name, place) -> found.add(cursor(partition, name, place)));
         found.add(
                 query.fetch(partition, what, plane -> plane.sharedCursor(stored))
+                        .thenApply(place -> place.filter(ReaderLags::isUsed))
                         .thenCompose(place -> at(partition, "cursor", ReaderLags.SHARED, place)));
         found.add(
                 query.fetch(partition, what, plane -> plane.groups(stored))

@@ -123,7 +123,7 @@ public final class HttpReports {
         return status.verdict()
                 .thenAccept(metrics::show)
                 .thenCombineAsync(
-                        readers(),
+                        readers(lags.cursors()),
                         (shown, all) ->
                                 metrics.page(all.cursors(), all.groups(), all.kafkaGroups()),
                         worker);
@@ -134,16 +134,14 @@ public final class HttpReports {
             List<GroupReport> groups,
             List<KafkaLag> kafkaGroups) {}
 
-    private CompletionStage<Readers> readers() {
+    private CompletionStage<Readers> readers(CompletionStage<List<ReaderLags.Cursor>> found) {
         CompletionStage<List<GroupReport>> groups = status.groups();
         CompletionStage<List<KafkaLag>> kafkaGroups = lags.kafkaGroups();
-        return lags.cursors()
-                .thenCompose(
-                        cursors ->
-                                groups.thenCombine(
-                                        kafkaGroups,
-                                        (workers, consumers) ->
-                                                new Readers(cursors, workers, consumers)));
+        return found.thenCompose(
+                cursors ->
+                        groups.thenCombine(
+                                kafkaGroups,
+                                (workers, consumers) -> new Readers(cursors, workers, consumers)));
     }
 
     /** Whether the node can serve, and what prevents it. */
@@ -208,7 +206,7 @@ public final class HttpReports {
 
     /** The shared cursors of the topics that this node leads. */
     public CompletionStage<String> cursors() {
-        return lags.cursors().thenApply(HttpReports::text);
+        return lags.cursorsWithUnused().thenApply(HttpReports::text);
     }
 
     /** The groups whose coordinator this node is. */
@@ -259,7 +257,8 @@ public final class HttpReports {
 
     /** Everything that this node leads or coordinates, with the events after a number. */
     public CompletionStage<String> live(long eventsAfter) {
-        return readers().thenApply(all -> text(liveReport(all, eventsAfter)));
+        return readers(lags.cursorsWithUnused())
+                .thenApply(all -> text(liveReport(all, eventsAfter)));
     }
 
     private Live liveReport(Readers readers, long eventsAfter) {

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +90,18 @@ public final class KafkaGroupPages {
                                         subscriptions(all, only),
                                         one -> one.topic() + " " + one.group().name(),
                                         this::summary));
+    }
+
+    /** Counts the groups of each topic, without those whose coordinator does not answer. */
+    CompletionStage<Map<String, Long>> countsByTopic() {
+        return query.fromEach(view.partitionsOf(OffsetsTopic.NAME), this::groupsIn)
+                .thenApply(KafkaGroupPages::count);
+    }
+
+    private static Map<String, Long> count(List<Group> groups) {
+        return groups.stream()
+                .flatMap(group -> group.topics().stream())
+                .collect(Collectors.groupingBy(topic -> topic, Collectors.counting()));
     }
 
     private List<Subscription> subscriptions(List<Group> groups, @Nullable TopicMetadata only) {

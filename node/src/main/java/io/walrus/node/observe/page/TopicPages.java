@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
@@ -44,6 +45,7 @@ public final class TopicPages {
             Record topic,
             Optional<Settings> settings,
             long groups,
+            long kafkaGroups,
             String retention,
             int replicas,
             long missingReplicas,
@@ -97,6 +99,9 @@ public final class TopicPages {
     private final Map<String, CompletionStage<Optional<ReadableEntries>>> readable =
             new HashMap<>();
 
+    /** The topics of a page share one list of the Kafka groups. */
+    private @Nullable CompletionStage<Map<String, Long>> kafkaGroupCounts;
+
     TopicPages(NodeStatus status, ClusterQuery query) {
         this.status = status;
         this.view = status.view();
@@ -149,17 +154,26 @@ public final class TopicPages {
             TopicMetadata topic, Record report, Optional<Settings> settings, int max) {
         List<TopicMetadata> partitions = view.partitionsOf(topic.name());
         return totalsOf(partitions, Listing.first(max, partitions, topic.name(), query))
-                .thenApply(
-                        totals ->
+                .thenCombine(
+                        kafkaGroupCounts(),
+                        (totals, kafkaGroups) ->
                                 new Summary(
                                         report,
                                         settings,
                                         GroupTopic.namesIn(view, topic.id()).count(),
+                                        kafkaGroups.getOrDefault(topic.name(), 0L),
                                         view.retentionOf(topic).word(),
                                         view.replicasOf(topic),
                                         missingReplicas(partitions),
                                         TopicSettings.isCompactionEnabled(topic.settings()),
                                         totals));
+    }
+
+    private CompletionStage<Map<String, Long>> kafkaGroupCounts() {
+        if (kafkaGroupCounts == null) {
+            kafkaGroupCounts = new KafkaGroupPages(view, query).countsByTopic();
+        }
+        return kafkaGroupCounts;
     }
 
     private CompletionStage<Totals> totalsOf(List<TopicMetadata> all, List<TopicMetadata> asked) {
@@ -233,8 +247,13 @@ public final class TopicPages {
                 totals);
     }
 
-    /** Lists the cursors of one topic, or of all. Named cursors come before the shared ones. */
-    public CompletionStage<Page<CursorRow>> cursors(@Nullable TopicMetadata only, Listing listing) {
+    /**
+     * Lists the cursors of one topic, or of all. Named cursors come before the shared ones.
+     *
+     * @param omitsUnused whether to leave out the shared cursors that have never moved
+     */
+    public CompletionStage<Page<CursorRow>> cursors(
+            @Nullable TopicMetadata only, boolean omitsUnused, Listing listing) {
         List<TopicMetadata> partitions =
                 only == null
                         ? visibleTopics()
@@ -245,6 +264,45 @@ public final class TopicPages {
                                                         : view.partitionsOf(topic.name()).stream())
                                 .toList()
                         : view.partitionsOf(only.name());
+        return omitsUnused
+                ? withUsedSharedCursor(partitions)
+                        .thenCompose(used -> cursorPage(partitions, used, listing))
+                : cursorPage(partitions, partitions, listing);
+    }
+
+    /** The metadata learns that a shared cursor has moved only at the next rollover. */
+    private CompletionStage<List<TopicMetadata>> withUsedSharedCursor(
+            List<TopicMetadata> partitions) {
+        List<TopicMetadata> unknown =
+                partitions.stream().filter(one -> !ReaderLags.isUsed(one.cursor())).toList();
+        int max = Listing.PARTITIONS_PER_PAGE_MAX;
+        if (unknown.size() > max) {
+            query.problem(
+                    "Shared cursors may be missing in %,d partitions; see the page of each topic."
+                            .formatted(unknown.size() - max));
+        }
+        return query.fromEach(unknown.stream().limit(max).toList(), this::idIfSharedCursorIsUsed)
+                .whenComplete((ids, failure) -> query.extend())
+                .thenApply(ids -> usedAmong(partitions, Set.copyOf(ids)));
+    }
+
+    private CompletionStage<List<Long>> idIfSharedCursorIsUsed(TopicMetadata partition) {
+        return placeOf(new Cursor(partition, ReaderLags.SHARED, Optional.empty()))
+                .thenApply(
+                        place ->
+                                place.filter(ReaderLags::isUsed).isPresent()
+                                        ? List.of(partition.id())
+                                        : List.of());
+    }
+
+    private static List<TopicMetadata> usedAmong(List<TopicMetadata> partitions, Set<Long> moved) {
+        return partitions.stream()
+                .filter(one -> ReaderLags.isUsed(one.cursor()) || moved.contains(one.id()))
+                .toList();
+    }
+
+    private CompletionStage<Page<CursorRow>> cursorPage(
+            List<TopicMetadata> partitions, List<TopicMetadata> shared, Listing listing) {
         var all = new ArrayList<Cursor>();
         for (TopicMetadata partition : partitions) {
             partition
@@ -253,7 +311,7 @@ public final class TopicPages {
                             (name, place) ->
                                     all.add(new Cursor(partition, name, Optional.of(place))));
         }
-        partitions.forEach(one -> all.add(new Cursor(one, ReaderLags.SHARED, Optional.empty())));
+        shared.forEach(one -> all.add(new Cursor(one, ReaderLags.SHARED, Optional.empty())));
         return listing.fetch(
                 query,
                 all,

@@ -102,8 +102,22 @@ public final class ReaderLags {
         this.counter = counter;
     }
 
-    /** Returns the cursors of the first partitions. Never fails, but omits what it cannot read. */
+    /** Every partition has a shared cursor, but it is a reader only once it has moved. */
+    public static boolean isUsed(CursorPosition shared) {
+        return !shared.equals(CursorPosition.START);
+    }
+
+    /** Returns the first cursors that are in use. Never fails, but omits what it cannot read. */
     public CompletionStage<List<Cursor>> cursors() {
+        return collect(false);
+    }
+
+    /** Likewise, with the unused shared cursors, which programs expect from the HTTP API. */
+    public CompletionStage<List<Cursor>> cursorsWithUnused() {
+        return collect(true);
+    }
+
+    private CompletionStage<List<Cursor>> collect(boolean includesUnused) {
         int self = node.facts().nodeId();
         List<TopicMetadata> led =
                 ClientTopics.partitions(node.view())
@@ -113,17 +127,26 @@ public final class ReaderLags {
                                                 .openSegment()
                                                 .filter(open -> open.leaderNode() == self)
                                                 .isPresent())
+                        // Partitions that nobody reads must not use up the limit.
+                        .sorted(
+                                Comparator.comparing(
+                                        one -> !includesUnused && !hasKnownCursor(one)))
                         .limit(REPORTS_MAX)
                         .toList();
-        return Stages.each(led, this::cursorsOf)
+        return Stages.each(led, partition -> cursorsOf(partition, includesUnused))
                 .thenApply(all -> all.stream().flatMap(List::stream).limit(REPORTS_MAX).toList());
     }
 
-    private CompletionStage<List<Cursor>> cursorsOf(TopicMetadata partition) {
+    private static boolean hasKnownCursor(TopicMetadata partition) {
+        return isUsed(partition.cursor()) || !partition.namedCursors().isEmpty();
+    }
+
+    private CompletionStage<List<Cursor>> cursorsOf(
+            TopicMetadata partition, boolean includesUnused) {
         return node.cursor(partition)
                 .thenCombine(
                         namedCursors(partition),
-                        (stored, named) -> cursors(partition, stored, named))
+                        (stored, named) -> cursors(partition, stored, named, includesUnused))
                 .thenCompose(counted -> counted)
                 .exceptionally(unknown -> List.of());
     }
@@ -137,14 +160,19 @@ public final class ReaderLags {
     }
 
     private CompletionStage<List<Cursor>> cursors(
-            TopicMetadata partition, CursorPosition stored, Map<String, CursorPosition> named) {
+            TopicMetadata partition,
+            CursorPosition stored,
+            Map<String, CursorPosition> named,
+            boolean includesUnused) {
         ReadableEntries entries =
                 TopicOffsets.readable(
                         partition, segment -> node.readableCount(partition, segment).orElse(0));
         var cursors = new ArrayList<CompletionStage<Cursor>>();
         CursorPosition shared =
                 stored.compareTo(partition.cursor()) > 0 ? stored : partition.cursor();
-        cursors.add(cursor(partition, entries, SHARED, shared));
+        if (includesUnused || isUsed(shared)) {
+            cursors.add(cursor(partition, entries, SHARED, shared));
+        }
         named.forEach((name, at) -> cursors.add(cursor(partition, entries, name, at)));
         return Stages.all(cursors);
     }

@@ -21,12 +21,13 @@ export const topicList = () => new PagedList({path: 'topics', what: 'topic', non
   numeric('Partitions', topic => count(topic.partitions)),
   numeric('Segments', topic => count(topic.segmentCount)),
   numeric('Groups', topic => topic.groups > 0 ? link(topicAddress(topic.name, {tab: 'groups'}), count(topic.groups)) : '0'),
+  numeric('Kafka groups', topic => topic.kafkaGroups > 0 ? link(topicAddress(topic.name, {tab: 'kafka-groups'}), count(topic.kafkaGroups)) : '0'),
   numeric('Replicas', topic => count(topic.replicas)),
   numeric('Missing replicas', missing),
   column('Retention', kept),
 ]});
 
-export const cursorList = topic => new PagedList({path: 'cursors', values: {topic}, what: 'cursor', hint: 'Search cursors and topics', none: empty('There are no cursors, because there are no topics yet.'), columns: [
+export const cursorList = topic => new PagedList({path: 'cursors', values: {topic, used: true}, what: 'cursor', hint: 'Search cursors and topics', none: empty('No cursor is in use.'), columns: [
   column('Cursor', row => row.cursor),
   column('Topic', row => partitionLink(row)),
   numeric('Lag', row => row.lag === undefined ? 'unknown' : count(row.lag)),

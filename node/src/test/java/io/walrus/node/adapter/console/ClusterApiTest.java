@@ -53,7 +53,8 @@ final class ClusterApiTest {
         assertThat(rows("topics?search=SAMP", "name", "entries")).containsExactly("samples 6");
         assertThat(cluster.page("topic?topic=orders").getMap())
                 .containsEntry("entries", 125)
-                .containsEntry("groups", 1);
+                .containsEntry("groups", 1)
+                .containsEntry("kafkaGroups", 1);
         assertThat(rows("partitions?topic=orders", "partition", "start", "end"))
                 .containsExactly("0 0 0", "1 0 120", "2 0 5");
         assertThat(rows("partitions?topic=orders", "leader")).doesNotContain("1");
@@ -187,6 +188,8 @@ final class ClusterApiTest {
                         () -> {
                             assertThat(rows("cursors?topic=trimmed", "lag"))
                                     .containsExactly("4", "4");
+                            assertThat(rows("cursors?topic=trimmed&used=true", "cursor"))
+                                    .containsExactly("named");
                             assertThat(rows("groups?topic=trimmed", "waiting"))
                                     .containsExactly("4");
                             assertThat(rows("kafka-groups?topic=trimmed", "lag"))
@@ -249,7 +252,7 @@ final class ClusterApiTest {
     void cursorsHaveTheirLagAndAreNotMoved() {
         assertThat(rows("cursors?search=export", "partition", "offset", "lag"))
                 .containsExactly("1 80 40");
-        assertThat(rows("cursors?topic=samples", "cursor", "offset", "lag"))
+        assertThat(rows("cursors?topic=samples&used=true", "cursor", "offset", "lag"))
                 .containsExactly("(shared) 2 4");
         assertThat(cluster.ask("SHARED samples")).isEqualTo(cluster.ask("LOCATE samples 2"));
     }

@@ -43,7 +43,8 @@ final class ConsolePartitionsTest {
                             "REGISTER clicks",
                             "GROUPSET orders billing 1 0 0 dead",
                             "GROUPSET clicks audit 1 0 0 dead",
-                            "PUT orders@1 trimmed")) {
+                            "PUT orders@1 trimmed",
+                            "COMMIT orders@1 export 1 1")) {
                 assertThat(wire.ask(request)).as(request).isEqualTo("OK");
             }
         }
@@ -126,7 +127,7 @@ final class ConsolePartitionsTest {
                         "walrus_group_waiting{group=\"audit\",node=\"1\",topic=\"clicks\"} 0.0",
                         "walrus_group_waiting{group=\"billing\",node=\"1\",partition=\"0\",topic=\"orders\"} 0.0",
                         "walrus_group_waiting{group=\"billing\",node=\"1\",partition=\"1\",topic=\"orders\"} 2.0",
-                        "walrus_cursor_lag{cursor=\"(shared)\",node=\"1\",partition=\"1\",topic=\"orders\"} 2.0");
+                        "walrus_cursor_lag{cursor=\"export\",node=\"1\",partition=\"1\",topic=\"orders\"} 2.0");
     }
 
     @Test

@@ -78,6 +78,22 @@ class HttpPortTest {
     }
 
     @Test
+    void sharedCursorIsAReaderOnlyOnceItHasMoved() throws IOException {
+        putMany("events", 25);
+        assertThat(client.ask("TRIM events 12")).isEqualTo("OK");
+        assertThat(client.ask("ROLL events")).startsWith("OK");
+
+        assertThat(json("/api/v1/cluster/cursors?used=true").get("rows")).isEmpty();
+        assertThat(get("/metrics").body()).doesNotContain("walrus_cursor_lag{");
+
+        assertThat(client.ask("GET events")).isEqualTo("OK 12");
+
+        assertThat(json("/api/v1/cluster/cursors?used=true").findValuesAsText("lag"))
+                .containsExactly("12");
+        await().until(() -> get("/metrics").body().contains("walrus_cursor_lag{"));
+    }
+
+    @Test
     void aReadyNodeSaysSoInOneSentence() throws IOException {
         assertThat(get("/health/live").statusCode()).isEqualTo(200);
         await().untilAsserted(() -> assertThat(get("/health/ready").statusCode()).isEqualTo(200));
