@@ -72,6 +72,14 @@ public final class BlockingClient {
     }
 
     /**
+     * Appends records if the partition ends at the expected offset, and returns its new end. See
+     * {@link WalrusClient#appendIfAt}.
+     */
+    public long appendIfAt(String partition, long expectedOffset, List<TopicRecord> records) {
+        return await(() -> client.appendIfAt(partition, expectedOffset, records));
+    }
+
+    /**
      * Runs a {@linkplain #transaction(TransactionOptions, Consumer) transaction} with the default
      * options.
      */

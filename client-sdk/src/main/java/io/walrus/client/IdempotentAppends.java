@@ -76,14 +76,14 @@ final class IdempotentAppends {
     }
 
     /**
-     * Takes a PUT, APPEND, APPENDB or unnumbered APPENDR. The entries are stored next to each
-     * other, and the place is the first one's.
+     * Takes a PUT, APPEND, APPENDB or unnumbered APPENDR or APPENDIF. The entries are stored next
+     * to each other, and the place is the first one's.
      */
     Future<Place> append(Command.OnTopic plain) {
         String topic = plain.topic();
         long bytes =
                 CommandWriter.bodyBytesMax(
-                        plain instanceof RecordCommand.Append
+                        plain instanceof RecordCommand
                                 ? plain
                                 : new Command.AppendNumbered(topic, 1, 0, 0, plain.entries()));
         if (bytes > options.getFrameBytesMax()) {

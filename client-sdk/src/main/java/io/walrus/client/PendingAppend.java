@@ -81,6 +81,15 @@ final class PendingAppend {
 
     /** Likewise, with the entries of the following appends after its own. */
     Command.OnTopic numbered(String topic, List<Buffer> entries) {
+        if (plain instanceof RecordCommand.AppendIf append) {
+            return new RecordCommand.AppendIf(
+                    topic,
+                    sent.segment(),
+                    sent.producer(),
+                    sent.sequence(),
+                    append.expectedOffset(),
+                    entries);
+        }
         return hasRecords()
                 ? new RecordCommand.Append(
                         topic, sent.segment(), sent.producer(), sent.sequence(), entries)
@@ -92,12 +101,18 @@ final class PendingAppend {
     boolean canJoin(PendingAppend next) {
         return entries.size() == 1
                 && next.entries.size() == 1
+                && !isConditional()
+                && !next.isConditional()
                 && hasRecords() == next.hasRecords()
                 && plain.topic().equals(next.plain.topic());
     }
 
     boolean hasRecords() {
-        return plain instanceof RecordCommand.Append;
+        return plain instanceof RecordCommand.Append || isConditional();
+    }
+
+    boolean isConditional() {
+        return plain instanceof RecordCommand.AppendIf;
     }
 
     /** What was sent, as it was. */

@@ -24,6 +24,7 @@ final class PendingAppends {
     private final NavigableMap<Long, PendingAppend> parked = new TreeMap<>();
     private long nextNumber;
     private long storedNumber = -1;
+    private int conditionalSentCount;
 
     void add(PendingAppend append) {
         append.number = nextNumber++;
@@ -40,6 +41,10 @@ final class PendingAppends {
 
     boolean isAnySent() {
         return !sent.isEmpty();
+    }
+
+    boolean isConditionalSent() {
+        return conditionalSentCount > 0;
     }
 
     int sentCount() {
@@ -86,10 +91,12 @@ final class PendingAppends {
     void send(PendingAppend append) {
         removeWaiting(append);
         sent.put(append.number, append);
+        conditionalSentCount += append.isConditional() ? 1 : 0;
     }
 
     void answered(PendingAppend append) {
         sent.remove(append.number);
+        conditionalSentCount -= append.isConditional() ? 1 : 0;
     }
 
     void stored(PendingAppend append) {

@@ -69,6 +69,15 @@ final class RecordBatch {
                 .map(first -> new Consecutive(Partition.of(topic), first, records.size()));
     }
 
+    /** Appends all records if the partition ends at this offset, and returns its new end. */
+    Future<Long> appendIfAt(long expectedOffset) {
+        List<Buffer> entries = records.stream().map(RecordFormat::encode).toList();
+        return sendOrExplain(
+                        new RecordCommand.AppendIf(topic, 0, 0, 0, expectedOffset, entries),
+                        "a node runs an earlier release, which does not support conditional appends; nothing was stored, upgrade every node")
+                .map(expectedOffset + entries.size());
+    }
+
     /** Appends each record to its partition. Those without a key stay together. */
     Future<List<RecordPlace>> appendSplit(int partitions, Partitioner sticky) {
         Map<Integer, List<Integer>> indexes = split(partitions, sticky);
@@ -140,20 +149,22 @@ final class RecordBatch {
         if (isPlain) {
             return send.apply(new Command.AppendBatch(name, entries));
         }
-        var command = new RecordCommand.Append(name, 0, 0, 0, entries);
-        return send.apply(command)
-                .recover(failure -> Future.failedFuture(explained(command, failure)));
+        return sendOrExplain(
+                new RecordCommand.Append(name, 0, 0, 0, entries),
+                "this node does not support records; upgrade every node, or append at most 2,000 values without keys, headers, times or nulls, and without a tracingPolicy, which adds headers");
     }
 
-    private static Throwable explained(Command command, Throwable failure) {
-        if (!WalrusClientException.hasCode(failure, ErrorCode.NO_COMMAND)) {
-            return failure;
-        }
-        return WalrusClientException.refused(
-                command,
-                new Reply.Err(
-                        ErrorCode.UNSUPPORTED,
-                        "this node does not support records; upgrade every node, or append at most 2,000 values without keys, headers, times or nulls, and without a tracingPolicy, which adds headers"));
+    private Future<Place> sendOrExplain(Command.OnTopic command, String ifUnsupported) {
+        return send.apply(command)
+                .recover(
+                        failure -> Future.failedFuture(explained(command, failure, ifUnsupported)));
+    }
+
+    private static Throwable explained(Command command, Throwable failure, String ifUnsupported) {
+        return WalrusClientException.hasCode(failure, ErrorCode.NO_COMMAND)
+                ? WalrusClientException.refused(
+                        command, new Reply.Err(ErrorCode.UNSUPPORTED, ifUnsupported))
+                : failure;
     }
 
     private static long length(@Nullable Buffer bytes) {

@@ -59,6 +59,13 @@ final class SequenceNumbers {
         }
     }
 
+    /** Gives the numbers of the last append, which can never be stored, to the next one. */
+    void reuse(PendingAppend.Numbers append) {
+        if (append.producer() == producer) {
+            nextSequence = append.sequence();
+        }
+    }
+
     /** Whether one before it was refused, so that no try of this one can ever be stored. */
     boolean isBehindRefused(PendingAppend.Numbers append) {
         return append.producer() == producer && append.sequence() > refusedSequence;

@@ -499,6 +499,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     private static boolean isNumbered(Command command) {
         return command instanceof Command.AppendNumbered
                 || (command instanceof RecordCommand.Append records && records.segment() != 0)
+                || (command instanceof RecordCommand.AppendIf append && append.segment() != 0)
                 || (command instanceof BatchCommand.Append batch && batch.segment() != 0);
     }
 

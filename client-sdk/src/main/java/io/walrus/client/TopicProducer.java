@@ -29,6 +29,9 @@ import java.util.stream.IntStream;
  * <p>A resumed append has the caller's numbers, and keeps them. Its outcome is unknown from the
  * start, so it is looked for in each segment since its own before it is sent to the open one.
  *
+ * <p>Nothing is sent while a conditional append is in flight, so its refusal leaves no gap in the
+ * numbers.
+ *
  * <p>{@link #offer} and {@link #wake} from any thread, all else on the client's event loop.
  */
 final class TopicProducer {
@@ -290,7 +293,9 @@ final class TopicProducer {
             return;
         }
         int sentMax = isNumberingSupported ? Math.min(numbers.inFlightMax(), SENT_MAX) : SENT_MAX;
-        while (appends.isAnyWaiting() && appends.sentCount() < sentMax) {
+        while (appends.isAnyWaiting()
+                && appends.sentCount() < sentMax
+                && !appends.isConditionalSent()) {
             PendingAppend append = appends.firstWaiting();
             if (!isNumberingSupported) {
                 send(append, append.plain);
@@ -394,7 +399,26 @@ final class TopicProducer {
         owner.succeed(append, place);
     }
 
+    /**
+     * The leader looks for a duplicate first, so a conflict also settles the earlier attempts. A
+     * lost race keeps the producer id, since the partition would have to remember each new one.
+     */
+    private void onConflict(PendingAppend append, OffsetConflictException conflict) {
+        if (conflict.actualOffset() > conflict.expectedOffset()) {
+            numbers.reuse(append.sent());
+        } else {
+            // The segment keeps refusing these numbers, even when it reaches the expected offset.
+            needsRecovery = true;
+        }
+        failedRounds = 0;
+        fail(append, conflict);
+    }
+
     private void onFailure(PendingAppend append, WalrusClientException failure) {
+        if (failure instanceof OffsetConflictException conflict) {
+            onConflict(append, conflict);
+            return;
+        }
         needsRecovery = true;
         // The connection to a leader is closed when that node moves to another address.
         boolean isUnreachable =

@@ -247,6 +247,14 @@ final class VerbClient implements WalrusClient {
     }
 
     @Override
+    public Future<Long> appendIfAt(
+            String partition, long expectedOffset, List<TopicRecord> records) {
+        Function<List<TopicRecord>, Future<Long>> send =
+                batch -> new RecordBatch(partition, batch, this::append).appendIfAt(expectedOffset);
+        return tracing.isEnabled() ? tracing.send(partition, records, send) : send.apply(records);
+    }
+
+    @Override
     public Future<Place> appendOnce(String topic, AppendId id, List<TopicRecord> records) {
         return appends == null
                 ? WalrusClient.super.appendOnce(topic, id, records)

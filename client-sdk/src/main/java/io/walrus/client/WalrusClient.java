@@ -206,6 +206,23 @@ public interface WalrusClient {
     }
 
     /**
+     * Appends 1 to 200,000 records atomically, but only if the partition ends at the expected topic
+     * offset. Of several writers that expect the same end, at most one succeeds. The append is
+     * resent like any other.
+     *
+     * @param partition a partition such as {@code orders@3}, or a topic that has only one. The
+     *     records are not routed by key.
+     * @param expectedOffset the offset that the first record must get, which is the end that {@link
+     *     #offsets} returns
+     * @return a future with the offset after the batch. It fails with an {@link
+     *     OffsetConflictException} if the partition ends elsewhere.
+     */
+    default Future<Long> appendIfAt(
+            String partition, long expectedOffset, List<TopicRecord> records) {
+        throw new UnsupportedOperationException("this client does not support conditional appends");
+    }
+
+    /**
      * Appends records atomically to one partition, unless an append with the same id has already
      * stored them, even in another process. Wait for each append of a producer before you make the
      * next. The records are neither routed by key nor traced.

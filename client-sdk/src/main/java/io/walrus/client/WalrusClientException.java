@@ -3,11 +3,13 @@ package io.walrus.client;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * no stack trace.
  */
 @SuppressWarnings("exports")
-public final class WalrusClientException extends RuntimeException {
+public class WalrusClientException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
 
@@ -50,13 +52,13 @@ public final class WalrusClientException extends RuntimeException {
     private final boolean mayRetry;
     private final boolean mayHaveHappened;
 
-    private WalrusClientException(
+    WalrusClientException(
             Kind kind,
             ErrorCode errorCode,
             boolean mayRetry,
             boolean mayHaveHappened,
             String message,
-            Throwable cause) {
+            @Nullable Throwable cause) {
         // A failed request says where by its message; a lost connection fails thousands of them at
         // once.
         super(message, cause, false, false);
@@ -190,6 +192,12 @@ public final class WalrusClientException extends RuntimeException {
 
     /** A request that the server answered with {@code ERR}. */
     static WalrusClientException refused(Command command, Reply.Err err) {
+        if (command.unpinned() instanceof RecordCommand.AppendIf append) {
+            OptionalLong end = RecordCommand.AppendIf.endIn(err);
+            if (end.isPresent()) {
+                return new OffsetConflictException(err, append.expectedOffset(), end.getAsLong());
+            }
+        }
         return refused(command.verb().effect(), err);
     }
 
@@ -256,7 +264,8 @@ public final class WalrusClientException extends RuntimeException {
 
     private static String nameOf(Command command) {
         return switch (command.verb()) {
-            case PUT, APPEND, APPENDTO, APPENDB, BATCHTO, APPENDR, AUTH -> command.toString();
+            case PUT, APPEND, APPENDTO, APPENDB, BATCHTO, APPENDR, APPENDIF, AUTH ->
+                    command.toString();
             default ->
                     command instanceof Command.OnTopic on
                             ? command.verb() + " " + on.topic()

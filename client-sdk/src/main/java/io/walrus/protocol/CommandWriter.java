@@ -63,6 +63,7 @@ public final class CommandWriter {
         boolean copiesEntries =
                 verb == Verb.APPENDP
                         || verb == Verb.APPENDR
+                        || verb == Verb.APPENDIF
                         || verb == Verb.APPENDZ
                         || verb == Verb.TXAPPEND
                         || verb == Verb.APPENDTO

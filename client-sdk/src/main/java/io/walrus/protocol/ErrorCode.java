@@ -76,6 +76,8 @@ public enum ErrorCode {
     FORGOTTEN(false, true),
     /** A transaction cannot acknowledge an entry, because its worker no longer has it. */
     NOT_HELD(false, false),
+    /** The partition does not end at the offset that a conditional append expects. */
+    WRONG_OFFSET(false, false),
     /** Stands for a code that this client does not know. A server never sends it. */
     UNRECOGNISED(false, true);
 

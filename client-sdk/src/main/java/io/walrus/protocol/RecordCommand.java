@@ -2,6 +2,9 @@ package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A request about the records of a topic. Some requests about other subjects are declared here
@@ -36,6 +39,50 @@ public sealed interface RecordCommand extends Command.OnRecords {
         public String toString() {
             return "APPENDR %s %d %d %d (%d records)"
                     .formatted(topic, segment, producer, sequence, entries.size());
+        }
+    }
+
+    /**
+     * Like {@link Append}, but fails with {@code WRONG_OFFSET} unless the partition ends at the
+     * topic offset {@code expectedOffset}. Numbered records must name their segment, so that a
+     * delayed attempt cannot be stored in a later one.
+     */
+    record AppendIf(
+            String topic,
+            int segment,
+            long producer,
+            long sequence,
+            long expectedOffset,
+            List<Buffer> entries)
+            implements RecordCommand {
+        private static final Pattern END = Pattern.compile("END ([0-9]{1,18}): ");
+
+        public AppendIf {
+            entries = new Append(topic, segment, producer, sequence, entries).entries();
+            Range.offset(expectedOffset);
+            if (producer != 0) {
+                Range.segment(segment);
+            }
+        }
+
+        /** Returns the message of {@code WRONG_OFFSET}. */
+        public static String refusal(String partition, long expectedOffset, long end) {
+            return "END %s: expected %s to end at offset %s, but it ends at %s; nothing was stored, check the latest entries before you try again"
+                    .formatted(end, partition, expectedOffset, end);
+        }
+
+        /** Returns the end that a {@link #refusal} reports, or empty for other errors. */
+        public static OptionalLong endIn(Reply.Err err) {
+            Matcher end = END.matcher(err.message());
+            return err.code() == ErrorCode.WRONG_OFFSET && end.lookingAt()
+                    ? OptionalLong.of(Long.parseLong(end.group(1)))
+                    : OptionalLong.empty();
+        }
+
+        @Override
+        public String toString() {
+            return "APPENDIF %s %d %d %d %d (%d records)"
+                    .formatted(topic, segment, producer, sequence, expectedOffset, entries.size());
         }
     }
 

@@ -28,6 +28,29 @@ final class RecordVerbs {
                                     .number(append.sequence())
                                     .entries(append.entries()));
 
+    static final VerbRow<RecordCommand.AppendIf> APPENDIF =
+            new VerbRow<>(
+                    RecordCommand.AppendIf.class,
+                    Effect.ONCE,
+                    Group.APPEND,
+                    Access.WRITE,
+                    ReplyForm.PLACE,
+                    "APPENDIF <topic> <segment> <producer> <sequence> <expectedOffset> <count> <records>",
+                    in ->
+                            new RecordCommand.AppendIf(
+                                    in.name(),
+                                    in.integer(),
+                                    in.number(),
+                                    in.number(),
+                                    in.number(),
+                                    in.records()),
+                    (append, out) ->
+                            out.number(append.segment())
+                                    .number(append.producer())
+                                    .number(append.sequence())
+                                    .number(append.expectedOffset())
+                                    .entries(append.entries()));
+
     static final VerbRow<RecordCommand.Read> READR =
             new VerbRow<>(
                     RecordCommand.Read.class,

@@ -531,7 +531,8 @@ public enum Verb {
             "SCRUB <what>",
             in -> new Command.Scrub(in.either("start", "status")),
             (scrub, out) -> out.word(scrub.starts() ? "start" : "status")),
-    LEADER(OffsetVerbs.LEADER);
+    LEADER(OffsetVerbs.LEADER),
+    APPENDIF(RecordVerbs.APPENDIF);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

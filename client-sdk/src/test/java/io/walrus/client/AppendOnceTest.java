@@ -11,6 +11,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.Verb;
 import io.walrus.scripted.ScriptedLog;
 import io.walrus.scripted.ScriptedServer;
 import java.util.ArrayList;
@@ -89,6 +90,25 @@ class AppendOnceTest {
         assertThatThrownBy(() -> await(append(client(server), AppendId.first(0, 1), "a")))
                 .hasMessageContaining("NO_COMMAND");
         assertThat(log.entries("t")).isEmpty();
+    }
+
+    @Test
+    void serverWithoutConditionalAppendsIsSentNoOtherAppend() {
+        ScriptedServer server =
+                ScriptedServer.answering(
+                        vertx,
+                        request ->
+                                request instanceof Command.State
+                                        ? new Reply.Json("{\"topic_id\":1,\"current_segment\":1}")
+                                        : new Reply.Err(ErrorCode.NO_COMMAND, "no such command"));
+        List<TopicRecord> plain = List.of(TopicRecord.of(Buffer.buffer("a")));
+
+        assertThatThrownBy(() -> await(client(server).appendIfAt("t", 0, plain)))
+                .hasMessageContainingAll("UNSUPPORTED", "conditional appends", "upgrade");
+        assertThat(server.received())
+                .map(request -> ((Command) request).verb())
+                .filteredOn(verb -> verb.group() == Verb.Group.APPEND)
+                .containsExactly(Verb.APPENDIF);
     }
 
     private static Future<Place> append(WalrusClient client, AppendId id, String value) {

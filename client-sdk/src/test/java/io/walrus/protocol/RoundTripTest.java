@@ -206,6 +206,16 @@ class RoundTripTest {
                                         .ofMinSize(1)
                                         .ofMaxSize(4))
                         .as(RecordCommand.Append::new),
+                Combinators.combine(
+                                topic,
+                                segment,
+                                offset,
+                                Arbitraries.longs().between(0, Range.SEQUENCE_MAX),
+                                offset,
+                                RecordFormatTest.anyRecord()
+                                        .map(RecordFormat::encode)
+                                        .map(List::of))
+                        .as(RecordCommand.AppendIf::new),
                 Combinators.combine(topic, segment, offset, small).as(RecordCommand.Read::new),
                 Combinators.combine(topic, segment, offset, small).as(PlacedRead::new),
                 Combinators.combine(topic, offset).as(RecordCommand.Locate::new),

@@ -74,8 +74,8 @@ public final class ServerConnection implements AutoCloseable {
         return withLimit(limit, options.getMetrics());
     }
 
-    /** Like {@link #withLimit}, for {@link WalrusClient#appendOnce}. */
-    public ServerConnection forImport(FrameLimit limit, CompressOption compress) {
+    /** Like {@link #withLimit}, with idempotent appends. */
+    public ServerConnection resending(FrameLimit limit, CompressOption compress) {
         // Such a client gives each attempt half of its timeout.
         int timeoutMillis =
                 (int) Math.min(Integer.MAX_VALUE, 2L * options.getRequestTimeoutMillis());

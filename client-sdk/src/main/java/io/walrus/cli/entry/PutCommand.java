@@ -65,6 +65,8 @@ public final class PutCommand extends ServerCommand implements Runnable {
     @Mixin private PartitionOption partition;
     @Mixin private CompressOption compress;
 
+    @Mixin private ExpectOffsetOption expected;
+
     @Parameters(index = "0", paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
 
@@ -107,6 +109,8 @@ public final class PutCommand extends ServerCommand implements Runnable {
             putFile(name);
         } else if (STANDARD_INPUT.equals(data)) {
             putAll(name, root().streams().in(), Progress.UNKNOWN_BYTES, "standard input");
+        } else if (expected.isGiven()) {
+            expected.put(root(), connect(name), name, options.record(dataBytes()));
         } else {
             putOne(root(), connect(name), name, options.record(dataBytes()));
         }
@@ -141,6 +145,11 @@ public final class PutCommand extends ServerCommand implements Runnable {
                     "--whole, --separator, --encoding and --raw apply only to standard input"
                             + " (-) and --file; DATA is always stored unchanged as one entry");
         }
+        if (expected.isGiven() && (batch != null || rate != null || compress.isGiven())) {
+            throw usageError(
+                    "--expect-offset sends one uncompressed batch; omit --batch, --rate and --compress");
+        }
+        expected.check(commandLine());
         options.check(commandLine(), isArgument || input.isWhole());
         input.check(commandLine());
         Limits.check(commandLine(), "--batch", batchLines(), 1, BATCH_MAX);
@@ -197,7 +206,9 @@ public final class PutCommand extends ServerCommand implements Runnable {
 
     private void putAll(String name, InputStream in, long sizeBytes, String source) {
         ServerConnection connection = connect(name);
-        if (input.isWhole()) {
+        if (expected.isGiven()) {
+            expected.putAll(root(), connection, name, bytesMax -> readBatch(in, bytesMax, source));
+        } else if (input.isWhole()) {
             putWhole(connection, name, in, source);
         } else if (compress.isGiven()) {
             try (ServerConnection compressing = connection.with(compress)) {
@@ -223,14 +234,31 @@ public final class PutCommand extends ServerCommand implements Runnable {
         // Only an entry beyond the default limit is worth asking the server for its own.
         FrameLimit limit = FrameLimit.of(connection.ask(new Command.Hello()));
         bytes.appendBuffer(read(in, Math.max(0, limit.bytesMax() + 1 - bytes.length()), source));
-        if (bytes.length() > limit.bytesMax()) {
+        checkEntryFits(bytes, limit.bytesMax(), source);
+        try (ServerConnection wider = connection.withLimit(limit)) {
+            putOne(root(), wider, name, options.record(bytes.getBytes()));
+        }
+    }
+
+    private List<TopicRecord> readBatch(InputStream in, int bytesMax, String source) {
+        if (input.isWhole()) {
+            Buffer bytes = read(in, bytesMax + 1, source);
+            checkEntryFits(bytes, bytesMax, source);
+            return List.of(options.record(bytes.getBytes()));
+        }
+        try {
+            return ExpectOffsetOption.batchOf(input.lines(in, root()::note), options, bytesMax);
+        } catch (IOException failure) {
+            throw unreadable(source, failure);
+        }
+    }
+
+    private static void checkEntryFits(Buffer entry, int bytesMax, String source) {
+        if (entry.length() > bytesMax) {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "%s exceeds the limit of %d bytes per entry; nothing was sent"
-                            .formatted(source, limit.bytesMax()));
-        }
-        try (ServerConnection wider = connection.withLimit(limit)) {
-            putOne(root(), wider, name, options.record(bytes.getBytes()));
+                            .formatted(source, bytesMax));
         }
     }
 
@@ -238,10 +266,14 @@ public final class PutCommand extends ServerCommand implements Runnable {
         try {
             return Buffer.buffer(in.readNBytes(bytesMax));
         } catch (IOException failure) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
-                    "cannot read " + source + ": " + failure.getMessage() + "; nothing was sent");
+            throw unreadable(source, failure);
         }
+    }
+
+    private static CliFailure unreadable(String source, IOException failure) {
+        return new CliFailure(
+                ExitCode.REFUSED,
+                "cannot read " + source + ": " + failure.getMessage() + "; nothing was sent");
     }
 
     private void putLines(

@@ -2,6 +2,7 @@ package io.walrus.cli.repl;
 
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.entry.ExpectOffsetOption;
 import io.walrus.cli.entry.PutCommand;
 import io.walrus.cli.entry.RecordOptions;
 import io.walrus.cli.output.CliFailure;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Mixin;
 record ReplPut(String topic, List<String> options, @Nullable String data) {
 
     private static final String WITH_VALUE =
-            "--(?:key|record-key|header|timestamp|delay|not-before|partition)";
+            "--(?:key|record-key|header|timestamp|delay|not-before|partition|expect-offset)";
     private static final Pattern OPTION =
             Pattern.compile(
                     "\\s*(?:("
@@ -45,6 +46,7 @@ record ReplPut(String topic, List<String> options, @Nullable String data) {
     private static final class Parsed {
         @Mixin private final RecordOptions record = new RecordOptions();
         @Mixin private final PartitionOption partition = new PartitionOption();
+        @Mixin private final ExpectOffsetOption expected = new ExpectOffsetOption();
     }
 
     /**
@@ -109,6 +111,7 @@ record ReplPut(String topic, List<String> options, @Nullable String data) {
                         .map(option -> new String(option.getBytes(charset), StandardCharsets.UTF_8))
                         .toArray(String[]::new));
         parsed.record.check(command, true);
+        parsed.expected.check(command);
         if (data == null && !parsed.record.isNull()) {
             throw incomplete();
         }
@@ -120,7 +123,11 @@ record ReplPut(String topic, List<String> options, @Nullable String data) {
                         parsed.record.isNull() ? new byte[0] : payload().getBytes(charset));
         String name = parsed.partition.select(command, topic);
         DelayWarning.check(root, name, record.notBeforeMillis());
-        PutCommand.putOne(root, root.connection(), name, record);
+        if (parsed.expected.isGiven()) {
+            parsed.expected.put(root, root.connection(), name, record);
+        } else {
+            PutCommand.putOne(root, root.connection(), name, record);
+        }
     }
 
     private String payload() {

@@ -137,6 +137,6 @@ public final class TopicImportCommand extends ServerCommand implements Runnable 
         ServerConnection shared = connect();
         // A missing topic or server is reported at once.
         shared.call(new Command.State(name));
-        return shared.forImport(FrameLimit.of(shared.ask(new Command.Hello())), compress);
+        return shared.resending(FrameLimit.of(shared.ask(new Command.Hello())), compress);
     }
 }

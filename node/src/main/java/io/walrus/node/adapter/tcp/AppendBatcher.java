@@ -132,6 +132,9 @@ final class AppendBatcher {
                     && command.unpinned() instanceof RecordCommand.Append records) {
                 addRecords(records, topicIdOf(command), originOf(command), i);
             } else if (request instanceof Command command
+                    && command.unpinned() instanceof RecordCommand.AppendIf append) {
+                sendConditional(append, topicIdOf(command), i);
+            } else if (request instanceof Command command
                     && command.unpinned() instanceof TransactionCommand.AppendRecords records) {
                 sendInTransaction(records, topicIdOf(command), originOf(command), i);
             } else if (isPeer
@@ -303,10 +306,7 @@ final class AppendBatcher {
     /** A Kafka batch is never joined, because its origin applies to that batch only. */
     private void addRecords(
             RecordCommand.Append append, long topicId, ProducerSequence.Origin origin, int index) {
-        var first =
-                append.producer() == 0
-                        ? ProducerSequence.NONE
-                        : new ProducerSequence(append.producer(), append.sequence(), origin);
+        ProducerSequence first = firstOf(append.producer(), append.sequence(), origin);
         var to = new Destination(append.topic(), append.segment(), first.producer(), topicId, true);
         if (append.entries().size() > 1 || first.isKafka()) {
             sendAll();
@@ -330,6 +330,23 @@ final class AppendBatcher {
             openRecords.put(partition, batch);
         }
         add(batch, append.entries().get(0), index);
+    }
+
+    private void sendConditional(RecordCommand.AppendIf append, long topicId, int index) {
+        sendAll();
+        ProducerSequence first =
+                firstOf(append.producer(), append.sequence(), ProducerSequence.Origin.NATIVE);
+        var to = new Destination(append.topic(), append.segment(), first.producer(), topicId, true);
+        AppendRequest request =
+                request(to, first.sequence(), stored(append.entries(), !first.isNone()), true);
+        sendWhole(to.topic(), Verb.APPENDIF, request.onlyAt(append.expectedOffset()), index);
+    }
+
+    private static ProducerSequence firstOf(
+            long producer, long sequence, ProducerSequence.Origin origin) {
+        return producer == 0
+                ? ProducerSequence.NONE
+                : new ProducerSequence(producer, sequence, origin);
     }
 
     /** All transactional producers number their records as Kafka's do. */

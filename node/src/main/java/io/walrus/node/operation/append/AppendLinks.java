@@ -12,8 +12,10 @@ import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.TransactionCommand;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -30,7 +32,16 @@ final class AppendLinks {
             AppendRequest request,
             Consumer<ForwardedAppend> whenDone) {
         ProducerSequence first = request.first();
-        if (request.payloads() instanceof BatchPayloads whole) {
+        if (request.isConditional()) {
+            peers.forward(
+                    node,
+                    segment.topic().name(),
+                    Lane.PARTITION,
+                    request.payloads(),
+                    true,
+                    (ahead, records) -> conditionalOf(segment, request, records),
+                    whenDone);
+        } else if (request.payloads() instanceof BatchPayloads whole) {
             peers.forwardBatch(
                     node,
                     request.transaction() == null ? Lane.PARTITION : Lane.ENLISTING,
@@ -84,6 +95,21 @@ final class AppendLinks {
                     request.isAtomic(),
                     whenDone);
         }
+    }
+
+    private static PinnedCommand conditionalOf(
+            StoredSegment segment, AppendRequest request, List<Buffer> records) {
+        ProducerSequence first = request.first();
+        return new PinnedCommand(
+                segment.topic().id(),
+                0,
+                new RecordCommand.AppendIf(
+                        segment.topic().name(),
+                        segment.number(),
+                        first.isNone() ? 0 : first.producer(),
+                        first.isNone() ? 0 : first.sequence(),
+                        request.expectedOffset().orElseThrow(),
+                        records));
     }
 
     private static BatchCommand.Append appendOf(

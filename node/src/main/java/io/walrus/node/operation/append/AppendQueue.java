@@ -13,6 +13,7 @@ import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -381,6 +382,9 @@ final class AppendQueue {
             outOfOrder(append, gap.why());
         } else if (outcome instanceof AppendOutcome.OldEpoch fenced) {
             failInFlight(append, ErrorCode.OLD_EPOCH, fenced.why());
+        } else if (outcome instanceof AppendOutcome.WrongOffset wrong) {
+            String why = RecordCommand.AppendIf.refusal(topic, wrong.expected(), wrong.end());
+            failInFlight(append, ErrorCode.WRONG_OFFSET, why);
         } else if (outcome instanceof Refused refused) {
             ErrorCode code = refused.diskFull() ? ErrorCode.STORAGE_FULL : ErrorCode.STORAGE_FAILED;
             failInFlight(append, code, refused.why());

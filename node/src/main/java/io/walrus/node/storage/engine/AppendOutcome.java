@@ -41,6 +41,9 @@ public sealed interface AppendOutcome {
     /** Nothing was written, because a later epoch of the Kafka producer has records. */
     record OldEpoch(String why) implements AppendOutcome {}
 
+    /** Nothing was written, because the partition ends at another topic offset than expected. */
+    record WrongOffset(long expected, long end) implements AppendOutcome {}
+
     /**
      * Nothing was written, and a retry fails too until the cause is removed, such as a full disk.
      */

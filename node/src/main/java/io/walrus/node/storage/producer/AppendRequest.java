@@ -5,6 +5,7 @@ import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param isPatient their wait for a leader starts again whenever a patient append before them is
  *     stored
  * @param transaction null outside a transaction
+ * @param expectedOffset the topic offset at which the partition must end, if the append is
+ *     conditional
  */
 public record AppendRequest(
         List<ByteBuffer> payloads,
@@ -33,7 +36,8 @@ public record AppendRequest(
         boolean isRecords,
         boolean needsOffset,
         boolean isPatient,
-        @Nullable InTransaction transaction) {
+        @Nullable InTransaction transaction,
+        OptionalLong expectedOffset) {
 
     /** Entries that do not need a topic offset. */
     public AppendRequest(
@@ -54,7 +58,8 @@ public record AppendRequest(
                 isRecords,
                 false,
                 false,
-                null);
+                null,
+                OptionalLong.empty());
     }
 
     /** Plain entries. */
@@ -107,6 +112,26 @@ public record AppendRequest(
     /** The same entries in a transaction. Records must be atomic, and numbered by their epoch. */
     public AppendRequest in(InTransaction other) {
         return copy(payloads, first, needsOffset, isPatient, other);
+    }
+
+    /** The same entries as an atomic batch that is stored only at this topic offset. */
+    public AppendRequest onlyAt(long topicOffset) {
+        return new AppendRequest(
+                payloads,
+                true,
+                isForwarded,
+                segment,
+                first,
+                topicId,
+                isRecords,
+                true,
+                isPatient,
+                transaction,
+                OptionalLong.of(topicOffset));
+    }
+
+    public boolean isConditional() {
+        return expectedOffset.isPresent();
     }
 
     /** A marker for a segment that this node leads. */
@@ -186,6 +211,7 @@ public record AppendRequest(
                 isRecords,
                 needsOffset,
                 isPatient,
-                transaction);
+                transaction,
+                expectedOffset);
     }
 }

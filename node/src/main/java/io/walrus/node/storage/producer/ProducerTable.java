@@ -42,6 +42,13 @@ public final class ProducerTable {
 
     private static final long LINE_BYTES = 200 + RUNS_KEPT * RUN_BYTES;
 
+    /**
+     * A segment ends after this many conditional appends have expected an offset beyond its end.
+     */
+    private static final int PREMATURE_MAX = 1_000;
+
+    private static final long PREMATURE_BYTES = 128;
+
     private static final long NOT_YET = -1;
     private static final long NO_EPOCH = -1;
 
@@ -114,7 +121,12 @@ public final class ProducerTable {
         }
     }
 
+    private record Condition(ProducerSequence first, long expectedOffset) {}
+
     private final NavigableMap<Long, Line> lines = new TreeMap<>();
+
+    /** The appends that expected an offset beyond the end, with the end that each of them found. */
+    private final Map<Condition, Long> premature = new HashMap<>();
 
     private final SegmentTransactions transactions = new SegmentTransactions();
 
@@ -122,7 +134,9 @@ public final class ProducerTable {
     private long extraRuns;
 
     public synchronized boolean isFull() {
-        return lines.size() >= PRODUCERS_MAX || transactions.isFull();
+        return lines.size() >= PRODUCERS_MAX
+                || transactions.isFull()
+                || premature.size() >= PREMATURE_MAX;
     }
 
     /** The memory for the last batches of every producer. */
@@ -130,9 +144,11 @@ public final class ProducerTable {
         return LINE_BYTES * lines.size();
     }
 
-    /** The memory for older batches and for transactions, which a rollover frees. */
+    /** The memory for older batches, refusals and transactions, which a rollover frees. */
     public synchronized long reclaimableBytes() {
-        return RUN_BYTES * extraRuns + transactions.memoryBytes();
+        return RUN_BYTES * extraRuns
+                + PREMATURE_BYTES * premature.size()
+                + transactions.memoryBytes();
     }
 
     /**
@@ -291,6 +307,20 @@ public final class ProducerTable {
             return Look.NEXT;
         }
         return sequence > expected ? Look.GAP : Look.OVERTAKEN;
+    }
+
+    /**
+     * Returns the end with which to compare a conditional append, given the current one. An offset
+     * that has been passed never matches again, but one beyond the end may. All attempts of such an
+     * append therefore get the end that the first one found, so that a delayed attempt is not
+     * stored after its sender was refused.
+     */
+    public synchronized long endFor(AppendRequest request, long end) {
+        var condition = new Condition(request.first(), request.expectedOffset().orElseThrow());
+        if (condition.expectedOffset() > end && !request.first().isNone()) {
+            premature.putIfAbsent(condition, end);
+        }
+        return premature.getOrDefault(condition, end);
     }
 
     /** Explains why an append is not its producer's next one. */

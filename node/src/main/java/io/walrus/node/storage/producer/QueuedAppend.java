@@ -112,7 +112,8 @@ public final class QueuedAppend {
                             ? bytes
                             : bytesOf(request.payloads().subList(0, count)),
                     clock.nanoTime() - queuedNanos);
-        } else {
+        } else if (!(outcome instanceof AppendOutcome.WrongOffset)) {
+            // Losing a race is a normal answer, which must not raise an alert.
             observer.notAppended(outcome);
         }
     }

@@ -3,10 +3,12 @@ package io.walrus.node.storage.write;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.lease.LeaseGate;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.lease.LeaseVerdict;
 import io.walrus.node.task.Scheduler;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -35,6 +37,14 @@ public record LeasedWrites(
     @Override
     public SegmentLimits limitsOf(SegmentId segment) {
         return view.get().topic(segment.topic()).map(SegmentLimits::of).orElse(SegmentLimits.NONE);
+    }
+
+    @Override
+    public OptionalLong baseOffsetOf(SegmentId segment) {
+        return view.get()
+                .segment(segment)
+                .map(SegmentMetadata::baseOffset)
+                .orElse(OptionalLong.empty());
     }
 
     @Override

@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Deque;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -261,6 +262,8 @@ public final class SegmentWriter {
                     refuse(next, "this node does not hold the lease");
                 } else if (next.request.isAfterMarker()) {
                     refuse(next, "the transaction has ended");
+                } else if (next.request.isConditional() && producers.isNext(next)) {
+                    isDone = writeIfAtEnd(next, mayWait);
                 } else if (producers.isNext(next)) {
                     isDone = write(mayWait ? gather(next) : alone(next), mayWait);
                 } else {
@@ -345,6 +348,43 @@ public final class SegmentWriter {
             listeners.threw(failed);
             return false;
         }
+    }
+
+    /**
+     * Compares with the end after the writes in flight, since the batch survives only if they do.
+     * Returns false as {@link #write} does.
+     */
+    private boolean writeIfAtEnd(QueuedAppend append, boolean mayWait) {
+        OptionalLong base = gate.baseOffsetOf(id);
+        if (base.isEmpty()) {
+            refuse(append, "the offsets of the segment are unknown");
+            return true;
+        }
+        long expected = append.request.expectedOffset().orElseThrow();
+        long end = producers.endFor(append.request, base.getAsLong() + nextOffset);
+        if (end == expected) {
+            return write(alone(append), mayWait);
+        }
+        report(
+                append,
+                () ->
+                        confirmEnd(end - base.getAsLong())
+                                ? new AppendOutcome.WrongOffset(expected, end)
+                                : new NotHere(id, "the end of the partition is not confirmed"));
+        return true;
+    }
+
+    /** Whether a refusal may name the end after this many entries, whose writes have ended. */
+    private boolean confirmEnd(long count) {
+        if (stopped || !mayWrite()) {
+            return false;
+        }
+        if (acked.get() < count) {
+            // Only a later write or a seal settles these entries, and no write may ever match.
+            endEarly();
+            return false;
+        }
+        return true;
     }
 
     /** Entries that are not written, because they are here already or not the next ones. */

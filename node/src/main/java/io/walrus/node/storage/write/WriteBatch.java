@@ -66,6 +66,7 @@ final class WriteBatch {
     boolean takes(QueuedAppend next) {
         boolean mayBeCut = !next.request.isAtomic() && !next.request.isJoinedRecords();
         return size < capacity
+                && !next.request.isConditional()
                 && !next.pipeline.isAborted()
                 && !next.request.isAfterMarker()
                 && producers.isNext(next)

@@ -2,6 +2,7 @@ package io.walrus.node.storage.write;
 
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.storage.engine.StorageObserver;
+import java.util.OptionalLong;
 
 /**
  * Says at the moment of a write, and once more before its ack, whether this node may write a
@@ -32,6 +33,11 @@ public interface WriteGate {
         return SegmentLimits.NONE;
     }
 
+    /** Returns the topic offset of the segment's first entry, once all earlier ones are sealed. */
+    default OptionalLong baseOffsetOf(SegmentId segment) {
+        return OptionalLong.empty();
+    }
+
     /** Whether every member can read a header that marks its producer as Kafka's. */
     default boolean marksKafkaProducers() {
         return false;
@@ -58,6 +64,11 @@ public interface WriteGate {
             @Override
             public SegmentLimits limitsOf(SegmentId segment) {
                 return gate.limitsOf(segment);
+            }
+
+            @Override
+            public OptionalLong baseOffsetOf(SegmentId segment) {
+                return gate.baseOffsetOf(segment);
             }
 
             @Override

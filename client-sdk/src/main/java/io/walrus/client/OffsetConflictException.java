@@ -1,0 +1,31 @@
+package io.walrus.client;
+
+import io.walrus.protocol.Reply;
+
+/**
+ * The refusal of a {@linkplain WalrusClient#appendIfAt conditional append} whose partition does not
+ * end at the expected offset. The records were not stored.
+ */
+public final class OffsetConflictException extends WalrusClientException {
+
+    private static final long serialVersionUID = 1;
+
+    private final long expectedOffset;
+    private final long actualOffset;
+
+    OffsetConflictException(Reply.Err err, long expectedOffset, long actualOffset) {
+        super(Kind.REFUSED, err.code(), false, false, err.code() + " " + err.message(), null);
+        this.expectedOffset = expectedOffset;
+        this.actualOffset = actualOffset;
+    }
+
+    /** Returns the offset that the caller passed. */
+    public long expectedOffset() {
+        return expectedOffset;
+    }
+
+    /** Returns the topic offset at which the partition ended when it refused the append. */
+    public long actualOffset() {
+        return actualOffset;
+    }
+}

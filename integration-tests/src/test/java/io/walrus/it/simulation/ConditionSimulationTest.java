@@ -1,0 +1,177 @@
+package io.walrus.it.simulation;
+
+import static io.walrus.it.simulation.Script.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicRecord;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Writers race with conditional appends during random faults, and resend as the protocol
+ * prescribes. The final log must consist of exactly the winners, each at its expected offset.
+ */
+final class ConditionSimulationTest {
+
+    private record Batch(long producer, long expected, List<String> values) {
+        Command to(int segment) {
+            return new RecordCommand.AppendIf(
+                    TOPIC,
+                    segment,
+                    producer,
+                    0,
+                    expected,
+                    values.stream()
+                            .map(value -> RecordFormat.encode(TopicRecord.of("key", value)))
+                            .toList());
+        }
+    }
+
+    private final List<Batch> winners = new ArrayList<>();
+    private final Set<Long> refusedAt = new HashSet<>();
+
+    /** The highest end that any writer has been told. */
+    private long knownEnd;
+
+    private long batches;
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Long.getLong("walrus.seeds", 6));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void logHoldsExactlyTheWinners(long seed) {
+        var time = new Timeline(seed, Optional.empty());
+        ProductionLog.diverted(
+                () -> {
+                    ProductionLog.follow(time);
+                    run(time);
+                    return seed;
+                });
+        assertThat(time.failures()).as("seed %d", seed).isEmpty();
+    }
+
+    private void run(Timeline time) {
+        Setup setup = Setup.choose(time);
+        while (setup.mayLoseWrites()) {
+            setup = Setup.choose(time);
+        }
+        var cluster = new Cluster(time, setup);
+        var clients = new Clients(cluster);
+        cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
+        cluster.start();
+        new Convergence(cluster).await();
+        clients.insist(new Command.Register(TOPIC));
+        for (int i = 0; i < 3; i++) {
+            clients.repeat(300, () -> race(clients));
+        }
+        clients.repeat(4_000, () -> clients.connect().send(new Command.Roll(TOPIC)));
+
+        new Faults(cluster).runFor(15_000);
+        clients.stop();
+        assertThat(time.runUntil(clients::isIdle, 60_000)).as("every batch is decided").isTrue();
+        time.runFor(Network.DELAY_MILLIS_MAX);
+        new Convergence(cluster).await();
+        clients.await(race(clients));
+
+        check(clients);
+        cluster.awaitUnusedMemory();
+    }
+
+    private void check(Clients clients) {
+        winners.sort(Comparator.comparingLong(Batch::expected));
+        var values = new ArrayList<String>();
+        var ends = new HashSet<>(Set.of(0L));
+        for (Batch winner : winners) {
+            assertThat(winner.expected()).as("the offset of %s", winner).isEqualTo(values.size());
+            values.addAll(winner.values());
+            ends.add((long) values.size());
+        }
+        assertThat(new TopicClients(clients, TOPIC).readAll(clients.cluster.anyMachine()))
+                .map(entry -> entry.value())
+                .isNotEmpty()
+                .isEqualTo(values);
+        assertThat(refusedAt).isNotEmpty().isSubsetOf(ends);
+    }
+
+    /**
+     * Two writers expect the known end, and a third expects one that the partition may soon have.
+     */
+    private Future<?> race(Clients clients) {
+        return Future.all(
+                write(clients, 0), write(clients, 0), write(clients, clients.time.between(1, 3)));
+    }
+
+    private Future<?> write(Clients clients, int ahead) {
+        long before = knownEnd;
+        long producer = ++batches;
+        List<String> values =
+                IntStream.range(0, clients.time.between(1, 3))
+                        .mapToObj(i -> producer + "." + i)
+                        .toList();
+        var batch = new Batch(producer, before + ahead, values);
+        return decide(clients, batch, openSegment(clients))
+                .andThen(reply -> note(batch, before, reply.result()));
+    }
+
+    private void note(Batch batch, long endBefore, Reply reply) {
+        if (reply instanceof Reply.Err err) {
+            long end = RecordCommand.AppendIf.endIn(err).orElseThrow();
+            assertThat(end).isNotEqualTo(batch.expected()).isGreaterThanOrEqualTo(endBefore);
+            refusedAt.add(end);
+            knownEnd = Math.max(knownEnd, end);
+        } else {
+            winners.add(batch);
+            knownEnd = Math.max(knownEnd, batch.expected() + batch.values().size());
+        }
+    }
+
+    /** Some replies are ignored as if they were lost, and some requests arrive a second time. */
+    private static Future<Reply> decide(Clients clients, Batch batch, int segment) {
+        Timeline time = clients.time;
+        Command request =
+                segment < openSegment(clients)
+                        ? new Command.Find(TOPIC, segment, batch.producer(), 0)
+                        : batch.to(segment);
+        if (time.chance(0.3)) {
+            time.afterMillis(time.between(0, 300), () -> clients.connect().send(request));
+        }
+        return clients.connect()
+                .send(request)
+                .compose(
+                        reply -> {
+                            if (isVerdict(reply) && time.chance(0.8)) {
+                                return Future.succeededFuture(reply);
+                            }
+                            int next =
+                                    reply instanceof Reply.Empty ? openSegment(clients) : segment;
+                            return clients.sleep(time.between(1, 200))
+                                    .compose(later -> decide(clients, batch, next));
+                        });
+    }
+
+    private static boolean isVerdict(Reply reply) {
+        return reply instanceof Reply.Place
+                || (reply instanceof Reply.Err err && err.code() == ErrorCode.WRONG_OFFSET);
+    }
+
+    private static int openSegment(Clients clients) {
+        return clients.cluster.consensus.state().topic(TOPIC).orElseThrow().lastSegment().number();
+    }
+}

@@ -1,0 +1,187 @@
+package io.walrus.node.client;
+
+import static io.walrus.node.NodeFixture.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.walrus.client.Compression;
+import io.walrus.client.OffsetConflictException;
+import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
+import io.walrus.node.CliResult;
+import io.walrus.node.NodeFixture;
+import io.walrus.node.RecordingProxy;
+import io.walrus.node.ThreeNodes;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.TopicRecord;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Conditional appends of the Java clients and the command line, against three real nodes. */
+final class ConditionalAppendTest {
+
+    private static final List<TopicRecord> ONE = List.of(TopicRecord.of("key", "value"));
+
+    private static Vertx vertx;
+    private static ThreeNodes nodes;
+
+    @BeforeAll
+    static void start(@TempDir Path dir) {
+        vertx = Vertx.vertx();
+        nodes = ThreeNodes.start(dir, draft -> draft.rebalanceRate = 0);
+    }
+
+    @AfterAll
+    static void stop() {
+        await(vertx.close());
+        nodes.close();
+    }
+
+    @Test
+    void oneOfEveryKindOfClientWinsEachRace() {
+        WalrusClient embedded = create("race");
+        List<WalrusClient> racers =
+                List.of(
+                        embedded,
+                        client(nodes.node(2).clientPort()),
+                        WalrusClient.create(
+                                vertx, options(nodes.node(3).clientPort()).setStoredOnce(false)));
+        for (long round = 0; round < 6; round++) {
+            long end = 2 * round;
+            List<Future<String>> race =
+                    racers.stream()
+                            .map(
+                                    racer ->
+                                            verdict(
+                                                    racer.appendIfAt(
+                                                            "race",
+                                                            end,
+                                                            List.of(ONE.get(0), ONE.get(0)))))
+                            .toList();
+            String lost = "expected " + end + ", found " + (end + 2);
+            assertThat(race)
+                    .map(NodeFixture::await)
+                    .containsExactlyInAnyOrder("ends at " + (end + 2), lost, lost);
+            await(embedded.send(new Command.Roll("race")));
+        }
+    }
+
+    @Test
+    void refusalKeepsTheOrderAndTheProducerOfPipelinedAppends() {
+        create("mixed");
+        var proxy = new RecordingProxy(vertx, nodes.node(1).clientPort());
+        WalrusClient client =
+                WalrusClient.create(vertx, options(proxy.port()).setCompression(Compression.GZIP));
+        await(client.appendIfAt("mixed", 0, ONE));
+        proxy.take();
+        var verdicts = new ArrayList<Future<String>>();
+        for (int expected : List.of(0, 3, 3, 6)) {
+            client.appendRecords("mixed", ONE);
+            verdicts.add(verdict(client.appendIfAt("mixed", expected, ONE)));
+        }
+        assertThat(verdicts)
+                .map(NodeFixture::await)
+                .containsExactly(
+                        "expected 0, found 2", "ends at 4", "expected 3, found 5", "ends at 7");
+        assertThat(
+                        Pattern.compile("APPENDIF mixed 1 \\d+")
+                                .matcher(proxy.take())
+                                .results()
+                                .map(MatchResult::group)
+                                .distinct())
+                .hasSize(1);
+    }
+
+    @Test
+    void lostReplyChangesNoVerdict() {
+        create("lost");
+        for (String expected : List.of("ends at 1", "expected 0, found 1")) {
+            var proxy = new RecordingProxy(vertx, nodes.node(1).clientPort());
+            Future<Void> hungUp = proxy.loseReplyTo("APPENDIF");
+            assertThat(await(verdict(client(proxy.port()).appendIfAt("lost", 0, ONE))))
+                    .isEqualTo(expected);
+            assertThat(hungUp.succeeded()).isTrue();
+        }
+    }
+
+    @Test
+    void offsetBeyondTheEndCanBeTriedAgainOnceItIsReached() {
+        WalrusClient other = create("ahead");
+        WalrusClient client = client(nodes.node(1).clientPort());
+        assertThat(await(verdict(client.appendIfAt("ahead", 1, ONE))))
+                .isEqualTo("expected 1, found 0");
+        await(other.appendRecords("ahead", ONE));
+        assertThat(await(client.appendIfAt("ahead", 1, ONE))).isEqualTo(2);
+    }
+
+    @Test
+    void putStoresAllOfItsInputOrNothing() {
+        create("cli");
+        assertThat(cli("put cli --expect-offset 0 a", "").rows()).containsExactly("1");
+        assertThat(cli("put cli - --expect-offset 0", "b\nc\n").failedWith(1))
+                .contains("WRONG_OFFSET END 1: expected cli to end at offset 0");
+        assertThat(cli("put cli - --expect-offset 1 --key-separator :", "k:b\nc\n").failedWith(1))
+                .contains("line 2", "nothing was sent");
+        assertThat(cli("put cli - --expect-offset 1", "").failedWith(1)).contains("has none");
+        assertThat(cli("put cli - --expect-offset 1", "\n".repeat(200_001)).failedWith(1))
+                .contains("line 200001 exceeds");
+        cli("put cli - --expect-offset 1 --batch 2", "b").failedWith(2);
+        cli("put cli b --expect-offset -1", "").failedWith(2);
+        assertThat(cli("put cli - --expect-offset 1", "b\nc\n").rows()).containsExactly("3");
+        assertThat(cli("put cli - --whole --expect-offset 3", "d\ne").rows()).containsExactly("4");
+        assertThat(cli("", "put cli --expect-offset 4 f\nput cli --expect-offset 4 g\n").err())
+                .contains("END 5");
+        assertThat(await(nodes.node(1).client().getBatch("cli", 10, 1_000)))
+                .map(Object::toString)
+                .containsExactly("a", "b", "c", "d\ne", "f");
+    }
+
+    @Test
+    void nameMustBeOneExistingPartition() {
+        assertThat(cli("put wide a --expect-offset 0", "").failedWith(1)).contains("NO_TOPIC");
+        cli("topic create wide --partitions 2", "").succeeded();
+        assertThat(cli("put wide a --expect-offset 0", "").failedWith(1))
+                .contains("wide@0 to wide@1");
+        assertThat(cli("put wide@0 a --expect-offset 0", "").rows()).containsExactly("1");
+        assertThat(cli("put wide a --partition 1 --expect-offset 0", "").rows())
+                .containsExactly("1");
+    }
+
+    private static WalrusClient create(String topic) {
+        WalrusClient embedded = nodes.node(1).client();
+        await(embedded.register(topic));
+        return embedded;
+    }
+
+    private static WalrusClientOptions options(int port) {
+        return new WalrusClientOptions()
+                .setAddresses("127.0.0.1:" + port)
+                .setStraightToLeaders(false);
+    }
+
+    private static WalrusClient client(int port) {
+        return WalrusClient.create(vertx, options(port));
+    }
+
+    private static CliResult cli(String line, String input) {
+        return CliResult.of("127.0.0.1:" + nodes.node(1).clientPort(), line, input);
+    }
+
+    private static Future<String> verdict(Future<Long> append) {
+        return append.map(end -> "ends at " + end).otherwise(ConditionalAppendTest::describe);
+    }
+
+    private static String describe(Throwable failure) {
+        return failure instanceof OffsetConflictException lost && !lost.mayHaveHappened()
+                ? "expected " + lost.expectedOffset() + ", found " + lost.actualOffset()
+                : failure.toString();
+    }
+}
