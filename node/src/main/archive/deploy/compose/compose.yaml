@@ -22,7 +22,7 @@ x-node: &node
       - CMD
       - bash
       - -c
-      - exec 3<>/dev/tcp/127.0.0.1/8180 && printf 'GET /health/ready HTTP/1.0\r\n\r\n' >&3 && head -n 1 <&3 | grep -q ' 200 '
+      - exec 3<>/dev/tcp/127.0.0.1/8180 && printf 'GET /health/ready HTTP/1.0\r\nHost:localhost\r\n\r\n' >&3 && head -n 1 <&3 | grep -q ' 200 '
     interval: 5s
     timeout: 3s
     start_period: 5m
