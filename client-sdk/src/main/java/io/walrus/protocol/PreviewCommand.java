@@ -19,13 +19,14 @@ import java.util.stream.Stream;
  *   <li>{@code segments}, {@code entries} and {@code bytes} would be removed now, and {@code
  *       kept_entries} and {@code kept_bytes} would remain. Numbers of entries are upper bounds. A
  *       trim has only those, and a change that removes and ends nothing may have no counts.
+ *   <li>For a move, the group would skip {@code entries} and deliver {@code kept_entries}.
  *   <li>{@code compactable_entries} is the number of entries that compaction would examine now.
  *   <li>{@code complete} is false if the counts leave out a partition, such as one without a
  *       leader.
  * </ul>
  *
  * @param changes up to eight of KEEP, KEEPALL, CONFIG, REPLICAS, FACTOR, READS and PARTS in their
- *     order, or one TRIM or GROUPSET for a partition
+ *     order, or one TRIM, GROUPSET or GROUPMOV for a partition
  */
 public record PreviewCommand(String topic, List<Command> changes) implements Command.OnRecords {
 
@@ -39,7 +40,8 @@ public record PreviewCommand(String topic, List<Command> changes) implements Com
                     Verb.FACTOR,
                     Verb.READS,
                     Verb.PARTS);
-    private static final List<Verb> FOR_PARTITION = List.of(Verb.TRIM, Verb.GROUPSET);
+    private static final List<Verb> FOR_PARTITION =
+            List.of(Verb.TRIM, Verb.GROUPSET, Verb.GROUPMOV);
     private static final String EXPECTED =
             "expected up to %d of %s, or one of %s"
                     .formatted(CHANGES_MAX, FOR_TOPIC, FOR_PARTITION);

@@ -141,6 +141,7 @@ public final class NodeConsole {
                         options.httpTls() ? tls : null,
                         new HttpReports(status, metrics, events, lags(), System::currentTimeMillis),
                         source,
+                        () -> Optional.ofNullable(wiring.localTransport()),
                         wiring::access,
                         status.httpConnections(),
                         new MemoryBudget(PartOptions.memoryBytes(options) / 16));

@@ -15,17 +15,21 @@ import io.walrus.node.observe.page.TransactionPages;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;
-import io.walrus.node.task.Failures;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.report.PartitionStatus;
 import io.walrus.report.ReportJson;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,20 +45,9 @@ final class ClusterApi {
 
     private static final String PATHS =
             "overview, nodes, topics, topic, partitions, segments, cursors, groups, group, kafka-groups,"
-                    + " kafka-group, transactions, transaction, entries and search";
+                    + " kafka-group, transactions, transaction, entries, search, ends, tail and actions";
 
-    /** Ends a request with an HTTP status and a message for the user. */
-    private static final class RequestRefused extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-        private final int status;
-        private final String reason;
-
-        RequestRefused(int status, String reason) {
-            super(reason, null, false, false);
-            this.status = status;
-            this.reason = reason;
-        }
-    }
+    private static final Pattern TAIL_OFFSET = Pattern.compile("([0-9]{1,5})-([0-9]{1,18})");
 
     /** A scan, and the offsets {@code [start, end)} that its partition offers to readers. */
     private record Entries(
@@ -66,6 +59,12 @@ final class ClusterApi {
             @Nullable Long heldBackBy,
             long holes,
             boolean isComplete) {}
+
+    /** The offset at which readers stop in each partition. */
+    private record Ends(long topicId, List<Long> ends) {}
+
+    /** The newest entries of some partitions, by their numbers. */
+    private record Tail(Map<Integer, Entries> partitions) {}
 
     private final Context context;
     private final HttpReports reports;
@@ -100,22 +99,13 @@ final class ClusterApi {
                             running--;
                             query.end();
                         })
-                .onComplete(json -> answer.json(200, json), failure -> refuse(failure, answer));
+                .onComplete(json -> answer.json(200, json), answer::failed);
     }
 
     private static String text(Record page, ClusterQuery.Problems problems) {
         return ReportJson.writeCamelCase(page)
                 .mergeIn(ReportJson.writeCamelCase(problems))
                 .encode();
-    }
-
-    private static void refuse(Throwable failure, HttpAnswer answer) {
-        Throwable cause = Failures.causeOf(failure);
-        if (cause instanceof RequestRefused refused) {
-            answer.problem(refused.status, refused.reason);
-        } else {
-            answer.failed(failure);
-        }
     }
 
     /** One request with its parameters. */
@@ -154,6 +144,10 @@ final class ClusterApi {
                 case "transaction" -> transaction();
                 case "entries" -> entries().thenApply(this::ifStillReadable);
                 case "search" -> searchAll().thenApply(this::ifStillReadable);
+                case "ends" -> ends().thenApply(this::ifStillReadable);
+                case "tail" -> tail().thenApply(this::ifStillReadable);
+                case "actions" ->
+                        CompletableFuture.completedStage(Action.refusals(viewer, topic().name()));
                 default ->
                         throw new RequestRefused(
                                 404, "not found; the paths under /api/v1/cluster/ are " + PATHS);
@@ -190,12 +184,7 @@ final class ClusterApi {
         }
 
         private CompletionStage<TopicSearch.Result> searchAll() {
-            TopicMetadata topic = topic();
-            requireRead(topic);
-            List<TopicMetadata> partitions = reports.partitionsOf(topic.name());
-            if (partitions.isEmpty()) {
-                throw unknownTopic();
-            }
+            List<TopicMetadata> partitions = readablePartitions();
             var search = new TextSearch(search());
             try {
                 return new TopicSearch(
@@ -207,6 +196,71 @@ final class ClusterApi {
             } catch (IllegalArgumentException malformed) {
                 throw new RequestRefused(400, String.valueOf(malformed.getMessage()));
             }
+        }
+
+        private List<TopicMetadata> readablePartitions() {
+            List<TopicMetadata> partitions = viewer.partitions(reports, required("topic"));
+            requireRead(partitions.get(0));
+            return partitions;
+        }
+
+        private CompletionStage<Ends> ends() {
+            List<TopicMetadata> partitions = readablePartitions();
+            return query.each(partitions, this::stableEnd)
+                    .thenApply(ends -> new Ends(partitions.get(0).id(), ends));
+        }
+
+        private CompletionStage<Long> stableEnd(TopicMetadata partition) {
+            return TopicPages.statusOf(query, partition)
+                    .thenApply(status -> TopicPages.stableEndOf(partition, status));
+        }
+
+        /** Each partition has its own scan, so that a busy one does not hide a quiet one. */
+        private CompletionStage<Tail> tail() {
+            List<TopicMetadata> partitions = readablePartitions();
+            Map<Integer, Long> since = tailOffsets(partitions.size());
+            var search = new TextSearch(search());
+            var found = new ConcurrentHashMap<Integer, Entries>();
+            return query.each(
+                            List.copyOf(since.entrySet()),
+                            at ->
+                                    newest(
+                                                    partitions.get(at.getKey()),
+                                                    search,
+                                                    at.getValue(),
+                                                    since.size())
+                                            .thenAccept(entries -> found.put(at.getKey(), entries)))
+                    .thenApply(done -> new Tail(found));
+        }
+
+        private CompletionStage<Entries> newest(
+                TopicMetadata partition, TextSearch search, long since, int shares) {
+            return TopicPages.statusOf(query, partition)
+                    .thenCompose(
+                            end ->
+                                    scan(
+                                            partition,
+                                            search,
+                                            Optional.empty(),
+                                            Long.MAX_VALUE,
+                                            since,
+                                            end,
+                                            shares));
+        }
+
+        private Map<Integer, Long> tailOffsets(int partitions) {
+            var offsets = new HashMap<Integer, Long>();
+            for (String pair : required("since").split("_", TopicSearch.OPEN_MAX)) {
+                Matcher parts = TAIL_OFFSET.matcher(pair);
+                if (!parts.matches() || Integer.parseInt(parts.group(1)) >= partitions) {
+                    throw new RequestRefused(
+                            400,
+                            "since: expected up to %d of this topic's partitions with an offset each, as in 0-17_2-40, got '%s'"
+                                    .formatted(TopicSearch.OPEN_MAX, pair));
+                }
+                offsets.put(Integer.parseInt(parts.group(1)), Long.parseLong(parts.group(2)));
+            }
+            return offsets;
         }
 
         /** The token may have lost its right during the read. */
@@ -247,7 +301,7 @@ final class ClusterApi {
                                                     end ->
                                                             scan(
                                                                     partition, search, from, before,
-                                                                    since, end)));
+                                                                    since, end, 1)));
         }
 
         /** Without the leader, the sealed entries can still be read from their other replicas. */
@@ -257,7 +311,8 @@ final class ClusterApi {
                 Optional<Long> from,
                 long before,
                 long since,
-                Optional<PartitionStatus> knownEnd) {
+                Optional<PartitionStatus> knownEnd,
+                int shares) {
             long start = partition.startOffset();
             long end = Math.max(start, TopicPages.stableEndOf(partition, knownEnd));
             boolean hasMarkers = partition.transactions().isPresent();
@@ -270,7 +325,7 @@ final class ClusterApi {
             if (knownEnd.isEmpty()) {
                 query.extend();
             }
-            return new EntryScan(query, partition, search, origin, limit, 1)
+            return new EntryScan(query, partition, search, origin, limit, shares)
                     .run()
                     .thenApply(
                             page ->
@@ -340,25 +395,18 @@ final class ClusterApi {
         }
 
         private TopicMetadata topic() {
-            String name = required("topic");
-            return reports.find(name)
-                    .filter(found -> found.topicName().equals(name) && !found.isInternal())
-                    .filter(found -> viewer.sees(name))
-                    .orElseThrow(this::unknownTopic);
-        }
-
-        /** A token learns nothing about a topic that it may not see, not even that it exists. */
-        private RequestRefused unknownTopic() {
-            return new RequestRefused(
-                    404,
-                    viewer.seesAll()
-                            ? "unknown topic; it may have been deleted"
-                            : "unknown topic; it may have been deleted, or this token may not read it");
+            return viewer.partitions(reports, required("topic")).get(0);
         }
 
         private Listing listing() {
+            String sort = params.contains("sort") ? required("sort") : "name";
+            if (!sort.equals("name") && !sort.equals("lag")) {
+                throw new RequestRefused(400, "sort: expected name or lag, got '" + sort + "'");
+            }
             return new Listing(
-                    search(), (int) Math.min(Integer.MAX_VALUE, number("page", 1).orElse(1L)));
+                    search(),
+                    (int) Math.min(Integer.MAX_VALUE, number("page", 1).orElse(1L)),
+                    sort.equals("lag"));
         }
 
         private String search() {

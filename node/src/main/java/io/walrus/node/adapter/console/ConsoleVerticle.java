@@ -5,16 +5,18 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.client.CommandTransport;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.task.MemoryBudget;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Listens for HTTP: metrics, health, the API and the console page. Read-only.
+ * Listens for HTTP: metrics, health, the API and the console page.
  *
  * <p>Deploy one instance on an event loop. The deployment fails if the address cannot be listened
  * on. Closing ends all connections, live ones included.
@@ -32,6 +34,7 @@ public final class ConsoleVerticle extends VerticleBase {
     private final ServerSSLOptions tls;
     private final HttpReports reports;
     private final ClusterQuery.Source source;
+    private final Supplier<Optional<? extends CommandTransport>> transports;
     private final Supplier<AccessRules> rules;
     private final ConnectionCounts counts;
     private final MemoryBudget unsent;
@@ -39,6 +42,7 @@ public final class ConsoleVerticle extends VerticleBase {
 
     /**
      * @param tls how the port is secured; null: plain HTTP
+     * @param transports opens an in-process connection for an action, once the node has started
      * @param rules returns the tokens that are in force
      * @param counts counts the connections
      * @param unsent limits the answers that clients have not read yet
@@ -48,6 +52,7 @@ public final class ConsoleVerticle extends VerticleBase {
             ServerSSLOptions tls,
             HttpReports reports,
             ClusterQuery.Source source,
+            Supplier<Optional<? extends CommandTransport>> transports,
             Supplier<AccessRules> rules,
             ConnectionCounts counts,
             MemoryBudget unsent) {
@@ -58,6 +63,7 @@ public final class ConsoleVerticle extends VerticleBase {
         this.tls = tls;
         this.reports = reports;
         this.source = source;
+        this.transports = transports;
     }
 
     @Override
@@ -72,6 +78,7 @@ public final class ConsoleVerticle extends VerticleBase {
                         reports,
                         browse,
                         new ClusterApi(context, reports, queries),
+                        new ActionApi(vertx, options, reports, transports),
                         live,
                         new Page(),
                         rules);

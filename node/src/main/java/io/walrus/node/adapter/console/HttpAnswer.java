@@ -6,6 +6,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.task.EscapingLogger;
+import io.walrus.node.task.Failures;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
@@ -42,8 +43,10 @@ final class HttpAnswer {
     }
 
     void json(int status, String text) {
-        request.response().setStatusCode(status);
-        send("application/json", text);
+        if (!request.response().ended()) {
+            request.response().setStatusCode(status);
+            send("application/json", text);
+        }
     }
 
     /** What was wrong and what to do, as JSON. */
@@ -52,6 +55,10 @@ final class HttpAnswer {
     }
 
     void failed(Throwable cause) {
+        if (Failures.causeOf(cause) instanceof RequestRefused refused) {
+            problem(refused.status, refused.reason);
+            return;
+        }
         OutOfMemory.check(cause);
         LOG.log(
                 System.Logger.Level.WARNING,

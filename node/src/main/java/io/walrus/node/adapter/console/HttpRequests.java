@@ -19,9 +19,10 @@ import java.util.function.Supplier;
 /**
  * Answers HTTP requests. Event loop; reports that read the disk are made on a worker thread.
  *
- * <p>Only GET and HEAD. On a loopback address the Host header must name this machine, which
- * protects against DNS rebinding: a foreign web page cannot read the port under its own name. On
- * other addresses, entries require a token, which such a page does not have.
+ * <p>Only {@link ActionApi} accepts POST, and all other paths are read-only. On a loopback address
+ * the Host header must name this machine, which protects against DNS rebinding: a foreign web page
+ * cannot read the port under its own name. On other addresses, entries require a token, which such
+ * a page does not have.
  */
 final class HttpRequests {
 
@@ -33,6 +34,7 @@ final class HttpRequests {
     private final HttpReports reports;
     private final Browse browse;
     private final ClusterApi cluster;
+    private final ActionApi actions;
     private final LiveFeed live;
     private final Page page;
     private final Supplier<AccessRules> rules;
@@ -43,6 +45,7 @@ final class HttpRequests {
             HttpReports reports,
             Browse browse,
             ClusterApi cluster,
+            ActionApi actions,
             LiveFeed live,
             Page page,
             Supplier<AccessRules> rules) {
@@ -51,6 +54,7 @@ final class HttpRequests {
         this.reports = reports;
         this.browse = browse;
         this.cluster = cluster;
+        this.actions = actions;
         this.live = live;
         this.page = page;
         this.rules = rules;
@@ -73,15 +77,21 @@ final class HttpRequests {
     }
 
     private void check(HttpServerRequest request, boolean isAdmitted, HttpAnswer answer) {
+        boolean isAction = request.path().startsWith(ActionApi.PATH);
         if (!isAdmitted && !isOpen(request.path())) {
             refuseAboveLimit(answer);
         } else if (!namesThisMachine(request)) {
             answer.problem(
                     421, "this port accepts only requests addressed to localhost or 127.0.0.1");
-        } else if (request.method() != HttpMethod.GET && request.method() != HttpMethod.HEAD) {
+        } else if (isAction && request.method() != HttpMethod.POST) {
+            request.response().putHeader("Allow", "POST");
+            answer.problem(405, "an action requires POST, got " + request.method());
+        } else if (!isAction
+                && request.method() != HttpMethod.GET
+                && request.method() != HttpMethod.HEAD) {
             request.response().putHeader("Allow", "GET, HEAD");
             answer.problem(
-                    405, "this port is read-only; expected GET or HEAD, got " + request.method());
+                    405, "this path is read-only; expected GET or HEAD, got " + request.method());
         } else {
             Viewer viewer = Viewer.of(request, rules, options);
             if (isAllowed(request.path(), viewer)) {
@@ -95,13 +105,14 @@ final class HttpRequests {
     /** The console's scripts and styles contain no data, and its sign-in form needs them. */
     private boolean isAllowed(String path, Viewer viewer) {
         return isOpen(path)
-                || (!Page.isView(path) && page.part(path).isPresent())
+                || page.hasFile(path)
                 || (isFiltered(path) ? viewer.isSignedIn() : viewer.seesAll());
     }
 
     /** Whether the answer covers only the topics that the token may see. */
     private static boolean isFiltered(String path) {
         return Page.isView(path)
+                || path.startsWith(ActionApi.PATH)
                 || path.equals(API + "session")
                 || path.equals(API + "health")
                 || path.startsWith(API + "topics/")
@@ -139,7 +150,7 @@ final class HttpRequests {
                                 : ShownToken.CHALLENGE);
         if (isForBrowser) {
             answer.response().setStatusCode(401);
-            file(path, answer);
+            file(request, answer);
         } else {
             answer.problem(
                     401,
@@ -165,6 +176,10 @@ final class HttpRequests {
 
     private void route(HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
         String path = request.path();
+        if (path.startsWith(ActionApi.PATH)) {
+            actions.answer(request, viewer, answer);
+            return;
+        }
         if (path.startsWith(CLUSTER_API)) {
             cluster.answer(
                     path.substring(CLUSTER_API.length()), request.params(true), viewer, answer);
@@ -186,7 +201,7 @@ final class HttpRequests {
             case "/health/caught-up" ->
                     onEventLoop(reports.healthOnceCaughtUp())
                             .onComplete(health -> health(health, answer), answer::failed);
-            default -> file(path, answer);
+            default -> file(request, answer);
         }
     }
 
@@ -194,8 +209,9 @@ final class HttpRequests {
         answer.json(health.ready() ? 200 : 503, reports.healthReport(health));
     }
 
-    private void file(String path, HttpAnswer answer) {
-        Optional<Page.Part> part = page.part(path);
+    private void file(HttpServerRequest request, HttpAnswer answer) {
+        Optional<Page.Part> part =
+                page.part(request.path(), request.getHeader("X-Forwarded-Prefix"));
         if (part.isPresent()) {
             answer.send(part.get().type(), part.get().bytes());
         } else {

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** The files of the console page, as they are in the jar. */
 final class Page {
@@ -35,6 +36,8 @@ final class Page {
         "groups.js",
         "transactions.js",
         "entries.js",
+        "tail.js",
+        "actions.js",
         "payload.js",
         "icon.svg",
         "uPlot.iife.min.js",
@@ -46,6 +49,9 @@ final class Page {
     private static final Pattern VIEWS =
             Pattern.compile(
                     "/(topics(/[^/]+)?|groups?|kafka-groups?|cursors|transactions?|segments)?");
+
+    /** A prefix becomes part of the markup, so it must be a plain path on the same host. */
+    private static final Pattern PREFIX = Pattern.compile("(/[A-Za-z0-9._~-]+){1,16}/?");
 
     /** One file and its media type. */
     record Part(String type, Buffer bytes) {}
@@ -63,8 +69,28 @@ final class Page {
         return VIEWS.matcher(path).matches();
     }
 
-    Optional<Part> part(String path) {
-        return Optional.ofNullable(parts.get(isView(path) ? "/index.html" : path));
+    boolean hasFile(String path) {
+        return parts.containsKey(path);
+    }
+
+    /**
+     * @param prefix the part of the path that a proxy reports to have removed
+     */
+    Optional<Part> part(String path, @Nullable String prefix) {
+        if (!isView(path)) {
+            return Optional.ofNullable(parts.get(path));
+        }
+        Part index = parts.get("/index.html");
+        String html = index.bytes().toString().replace("=\"./", "=\"" + root(path, prefix));
+        return Optional.of(new Part(index.type(), Buffer.buffer(html)));
+    }
+
+    /** Relative addresses work under any prefix, unless the browser omits the slash after it. */
+    private static String root(String path, @Nullable String prefix) {
+        if (prefix != null && PREFIX.matcher(prefix).matches()) {
+            return prefix.endsWith("/") ? prefix : prefix + "/";
+        }
+        return path.lastIndexOf('/') == 0 ? "./" : "../";
     }
 
     private static Buffer read(String file) {

@@ -1,9 +1,9 @@
 package io.walrus.node.adapter.console;
 
-import io.vertx.core.http.HttpServerRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The token that a request shows: {@code Bearer TOKEN} from programs and the console, or as the
@@ -22,14 +22,14 @@ final class ShownToken {
 
     private ShownToken() {}
 
-    /** Empty if there is none, or none that can be read. */
-    static String of(HttpServerRequest request) {
-        return in(request.getHeader("Authorization"));
+    static boolean isBearer(@Nullable String header) {
+        return header != null && header.toLowerCase(Locale.ROOT).startsWith(BEARER);
     }
 
-    static String in(String header) {
+    /** Empty if the Authorization header has no token that can be read. */
+    static String in(@Nullable String header) {
         String scheme = header == null ? "" : header.toLowerCase(Locale.ROOT);
-        if (scheme.startsWith(BEARER)) {
+        if (isBearer(header)) {
             return header.substring(BEARER.length()).strip();
         }
         return scheme.startsWith(BASIC) ? passwordIn(header.substring(BASIC.length())) : "";

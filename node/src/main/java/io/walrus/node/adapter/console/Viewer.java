@@ -3,17 +3,22 @@ package io.walrus.node.adapter.console;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.TopicKind;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.page.ClusterQuery;
+import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.security.access.Right;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the sender of one request may see. Every question consults the rules that are in force, so a
- * revoked token also ends a live feed. Any thread may call.
+ * What the sender of one request may see and change. Every question consults the rules that are in
+ * force, so a revoked token also ends a live feed. Any thread may call.
  */
 final class Viewer implements ClusterQuery.Scope {
 
@@ -22,16 +27,22 @@ final class Viewer implements ClusterQuery.Scope {
     private final String token;
     private final boolean isLoopback;
     private final boolean isFromAnotherSite;
+    private final boolean isBearer;
 
     /**
-     * @param token empty if the request has none
+     * @param authorization the header of that name
      * @param isLoopback whether the port listens on a loopback address
      * @param site the browser's Sec-Fetch-Site header
      */
-    Viewer(Supplier<AccessRules> rules, String token, boolean isLoopback, @Nullable String site) {
+    Viewer(
+            Supplier<AccessRules> rules,
+            @Nullable String authorization,
+            boolean isLoopback,
+            @Nullable String site) {
         this.rules = rules;
         this.gate = new AccessGate(rules);
-        this.token = token;
+        this.token = ShownToken.in(authorization);
+        this.isBearer = ShownToken.isBearer(authorization);
         this.isLoopback = isLoopback;
         this.isFromAnotherSite = "cross-site".equals(site) || "same-site".equals(site);
         gate.introduce(token);
@@ -41,7 +52,7 @@ final class Viewer implements ClusterQuery.Scope {
             HttpServerRequest request, Supplier<AccessRules> rules, ConsoleOptions options) {
         return new Viewer(
                 rules,
-                ShownToken.of(request),
+                request.getHeader("Authorization"),
                 options.isLoopback(),
                 request.getHeader("Sec-Fetch-Site"));
     }
@@ -89,6 +100,57 @@ final class Viewer implements ClusterQuery.Scope {
                 : Optional.of(
                         "the token '%s' does not have the 'read' right on topic %s; sign in with a token that has it"
                                 .formatted(gate.name(), topic));
+    }
+
+    /**
+     * Returns the partitions of a topic. A token learns nothing about a topic that it may not see,
+     * not even that it exists.
+     */
+    List<TopicMetadata> partitions(HttpReports reports, String topic) {
+        return reports.find(topic)
+                .filter(
+                        found ->
+                                found.topicName().equals(topic)
+                                        && !found.isInternal()
+                                        && sees(topic))
+                .map(found -> reports.partitionsOf(topic))
+                .filter(partitions -> !partitions.isEmpty())
+                .orElseThrow(this::unknownTopic);
+    }
+
+    private RequestRefused unknownTopic() {
+        return new RequestRefused(
+                404,
+                seesAll()
+                        ? "unknown topic; it may have been deleted"
+                        : "unknown topic; it may have been deleted, or this token may not read it");
+    }
+
+    /** Returns why the viewer may change nothing, whichever rights the token has. */
+    Optional<String> whyReadOnly() {
+        if (!rules.get().wantsToken()) {
+            return Optional.of(
+                    "the console is read-only, because this node has no tokens; to make changes here, start the nodes with --tokens and sign in");
+        }
+        // A browser adds a stored password to the requests of any site, but never a bearer token.
+        return isBearer
+                ? Optional.empty()
+                : Optional.of(
+                        "basic authentication is read-only; sign in to the console, or send the token as 'Authorization: Bearer TOKEN'");
+    }
+
+    /** Returns why an action may not run a command. The rights are those of the client port. */
+    Optional<String> refusal(Command command) {
+        return whyReadOnly()
+                .or(
+                        () ->
+                                gate.refusal(command.unpinned())
+                                        .map(reply -> ((Reply.Err) reply).message()));
+    }
+
+    /** Returns the token's name. */
+    String name() {
+        return gate.name();
     }
 
     /** Describes the viewer to the page. The token's name is absent on a node without tokens. */

@@ -2,6 +2,7 @@ package io.walrus.node.adapter.verb;
 
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.SetReads;
 import io.walrus.metadata.MetadataCommand.SetReplicas;
@@ -105,6 +106,9 @@ public final class Previews implements VerbTable.Feature {
             return plane.group(stored, set.group())
                     .thenApply(status -> ofGroup(view, topic, status, set));
         }
+        if (changes.get(0) instanceof GroupCommand.Move move) {
+            return ofMove(view, topic, move);
+        }
         try {
             return ofSettings(view, topic, changes);
         } catch (IllegalArgumentException invalid) {
@@ -127,6 +131,51 @@ public final class Previews implements VerbTable.Feature {
         return plane.lag(partition, entries.withOffsets(range.start(), start), range.start())
                 .thenApply(removed -> new Counts(0, removed, 0, kept, 0, 0, true))
                 .thenApply(counts -> result(view, partition, start > range.start(), ended, counts));
+    }
+
+    private CompletionStage<Consequences> ofMove(
+            ClusterMetadata view, TopicMetadata partition, GroupCommand.Move move) {
+        StoredTopic stored = StoredTopic.of(partition);
+        return plane.group(stored, move.group())
+                .thenCompose(group -> offsetOf(partition, group.segment(), group.offset()))
+                .thenCombine(
+                        offsetOf(partition, move.segment(), move.offset()),
+                        (from, to) ->
+                                plane.offsets(stored)
+                                        .thenCompose(
+                                                range -> countMove(partition, range, from, to)))
+                .thenCompose(counted -> counted)
+                .thenApply(
+                        counts ->
+                                result(
+                                        view,
+                                        partition,
+                                        true,
+                                        EndedGuarantee.ofMove(
+                                                move.topic(), move.group(), counts.entries()),
+                                        counts));
+    }
+
+    private CompletionStage<Counts> countMove(
+            TopicMetadata partition, OffsetRange range, long from, long to) {
+        ReadableEntries entries =
+                TopicOffsets.readable(partition, unsealed -> 0)
+                        .withOffsets(range.start(), range.end());
+        return plane.lag(
+                        partition,
+                        entries.withOffsets(range.start(), Math.max(range.start(), to)),
+                        from)
+                .thenCombine(
+                        plane.lag(partition, entries, to),
+                        (skipped, kept) -> new Counts(0, skipped, 0, kept, 0, 0, true));
+    }
+
+    /** A group that is before the oldest entry continues there. */
+    private CompletionStage<Long> offsetOf(TopicMetadata partition, int segment, long offset) {
+        var place = new CursorPosition(segment, offset);
+        return place.compareTo(partition.beginning()) <= 0
+                ? CompletableFuture.completedStage(partition.startOffset())
+                : plane.offsetOf(StoredTopic.of(partition), place);
     }
 
     private static Consequences ofGroup(

@@ -79,7 +79,12 @@ public final class GroupPages {
                                 ? ClientTopics.partitions(view)
                                 : view.partitionsOf(only.name()).stream());
         return listing.fetch(
-                query, all, group -> group.topic() + " " + group.name(), this::summary);
+                query,
+                all,
+                group -> group.topic() + " " + group.name(),
+                this::summary,
+                group -> view.partitionsOf(group.topic()).size(),
+                row -> row.backlog().map(Backlog::waiting));
     }
 
     /** Makes one pass over the partitions, of which most usually have no group. */
@@ -113,7 +118,9 @@ public final class GroupPages {
                                 query,
                                 partitions,
                                 ClientTopics::nameOf,
-                                (partition, max) -> partition(partition, name))
+                                (partition, max) -> partition(partition, name),
+                                partition -> 1,
+                                row -> row.backlog().map(Backlog::waiting))
                         .thenCombine(
                                 summary(group, Listing.PARTITIONS_PER_PAGE_MAX), Details::new));
     }

@@ -89,7 +89,12 @@ public final class KafkaGroupPages {
                                         query,
                                         subscriptions(all, only),
                                         one -> one.topic() + " " + one.group().name(),
-                                        this::summary));
+                                        this::summary,
+                                        one ->
+                                                view.topic(one.topic())
+                                                        .map(TopicMetadata::partitions)
+                                                        .orElse(0),
+                                        Summary::lag));
     }
 
     /** Counts the groups of each topic, without those whose coordinator does not answer. */
@@ -166,7 +171,12 @@ public final class KafkaGroupPages {
                         .flatMap(topic -> view.partitionsOf(topic).stream())
                         .toList();
         return listing.fetch(
-                        query, partitions, ClientTopics::nameOf, (one, max) -> offset(group, one))
+                        query,
+                        partitions,
+                        ClientTopics::nameOf,
+                        (one, max) -> offset(group, one),
+                        one -> 1,
+                        Offset::lag)
                 .thenCombine(
                         total(group, partitions, Listing.PARTITIONS_PER_PAGE_MAX, Optional.empty()),
                         (list, total) -> new Details(list, total, Optional.empty()))

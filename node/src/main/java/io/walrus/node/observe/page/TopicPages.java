@@ -93,9 +93,7 @@ public final class TopicPages {
     private final ClusterQuery query;
     private final TopicReports reports;
 
-    /**
-     * The cursors of a partition share one request for its end. Only the calling thread uses it.
-     */
+    /** The cursors of a partition share one request for its end. One thread uses it at a time. */
     private final Map<String, CompletionStage<Optional<ReadableEntries>>> readable =
             new HashMap<>();
 
@@ -316,7 +314,9 @@ public final class TopicPages {
                 query,
                 all,
                 cursor -> ClientTopics.nameOf(cursor.partition()) + " " + cursor.name(),
-                (cursor, max) -> cursor(cursor));
+                (cursor, max) -> cursor(cursor),
+                cursor -> 1,
+                CursorRow::lag);
     }
 
     private CompletionStage<CursorRow> cursor(Cursor cursor) {

@@ -231,6 +231,16 @@ public record EndedGuarantee(Kind kind, String message) {
         return ended;
     }
 
+    /** Returns what ends when a group is moved past this many entries. */
+    public static List<EndedGuarantee> ofMove(String partition, String group, long skipped) {
+        return skipped == 0
+                ? List.of()
+                : List.of(
+                        Kind.DELIVERIES.ends(
+                                "group %s will skip its unfinished entries of %s before the new position"
+                                        .formatted(group, partition)));
+    }
+
     /** Returns what ends when a group with this delivery limit and dead-letter topic is changed. */
     public static List<EndedGuarantee> ofGroup(
             String topic,

@@ -4,7 +4,7 @@ import {listenForShortcuts} from './help.js';
 import {byId, el, safe} from './look.js';
 import {segmentList} from './map.js';
 import {overview, startStatus} from './overview.js';
-import {params, startRouter} from './router.js';
+import {address, currentPath, params, startRouter} from './router.js';
 import {signIn} from './session.js';
 import {cursorList, topicList, topicPage} from './topics.js';
 import {transactionList, transactionPage} from './transactions.js';
@@ -19,7 +19,7 @@ function decoded(part) {
 }
 
 function route() {
-  const [, first, name] = location.pathname.split('/');
+  const [, first, name] = currentPath().split('/');
   const topic = params().get('topic') ?? '';
   const group = params().get('group') ?? '';
   const number = params().get('number') ?? '';
@@ -53,7 +53,7 @@ function show() {
   view = create();
   byId('view').replaceChildren(view.element);
   document.title = `${safe(title)} · Walrus`;
-  for (const item of document.querySelectorAll('header nav a')) item.ariaCurrent = item.getAttribute('href') === section ? 'page' : null;
+  for (const item of document.querySelectorAll('header nav a')) item.ariaCurrent = item.getAttribute('href') === address(section) ? 'page' : null;
   view.update();
   if (!isFirst) {
     scrollTo(0, 0);

@@ -3,6 +3,7 @@ import {REFRESH_MILLIS, step} from './lists.js';
 import {byId, count, dayAndClock, el, empty, entryCount, failure, fill, plural, problems} from './look.js';
 import {entryRow} from './payload.js';
 import {api, go, here, params, Poller} from './router.js';
+import {TopicTail} from './tail.js';
 import {transactionLink} from './transactions.js';
 
 const TAIL_MILLIS = 1000;
@@ -12,7 +13,7 @@ const TAIL_ROWS_MAX = 500;
 const NEWEST = {before: null, from: null, offset: null, segment: null, time: null, tail: null, next: null};
 
 /** These parameters apply to a single partition. */
-const IN_PARTITION = ['before', 'from', 'offset', 'segment', 'time', 'tail'];
+const IN_PARTITION = ['before', 'from', 'offset', 'segment', 'time'];
 
 const offsets = (from, to) => to - from === 1 ? `offset ${count(from)}` : `offsets ${count(from)}–${count(to - 1)}`;
 
@@ -20,11 +21,11 @@ export class EntryBrowser {
   constructor(topic) {
     this.topic = topic;
     this.element = el('section', {}, byId('entries-template').content.cloneNode(true));
-    this.poller = new Poller(() => api(this.isAcross ? 'cluster/search' : 'cluster/entries', this.request()), page => this.show(page), error => this.fail(error), REFRESH_MILLIS);
+    this.poller = new Poller(() => this.topicTail?.next() ?? api(this.isAcross ? 'cluster/search' : 'cluster/entries', this.request()), page => this.show(page), error => this.fail(error), REFRESH_MILLIS);
     const on = (id, type, handler) => this.element.querySelector(`#${id}`).addEventListener(type, handler);
     on('entries-form', 'submit', event => { event.preventDefault(); this.submit(); });
     on('start', 'change', () => { if (this.offerStart()) this.submit(); });
-    on('partition', 'change', () => go(here(byId('partition').value === 'all' ? {...NEWEST, partition: null}
+    on('partition', 'change', () => go(here(byId('partition').value === 'all' ? {...NEWEST, partition: null, tail: params().get('tail')}
       : {...NEWEST, partition: byId('partition').value, time: params().get('time'), tail: params().get('tail')})));
     on('format', 'change', () => go(here({format: byId('format').value}), {replace: true}));
     on('tail', 'click', () => this.toggleTail());
@@ -34,9 +35,11 @@ export class EntryBrowser {
 
   onTopic({partitions}) {
     const select = byId('partition');
+    const hasGrown = this.partitions === 1 && partitions > 1;
     this.partitions = partitions;
     while (select.length <= partitions) select.add(new Option(select.length - 1));
     byId('partition-label').hidden = partitions === 1;
+    if (hasGrown && this.isTailing) this.update();
   }
 
   update() {
@@ -51,6 +54,7 @@ export class EntryBrowser {
     }
     this.showControls(asked);
     this.last = null;
+    this.topicTail = this.isAcross && this.isTailing ? new TopicTail(this.topic, asked.get('search')) : null;
     this.poller.intervalMillis = this.isTailing ? TAIL_MILLIS : REFRESH_MILLIS;
     fill(byId('range'), asked.has('search') ? 'Searching…' : 'Loading…');
     this.poller.restart();
@@ -63,7 +67,7 @@ export class EntryBrowser {
     byId('tail').setAttribute('aria-pressed', this.isTailing);
     this.isAcross = this.partitions > 1 && !['partition', ...IN_PARTITION].some(name => asked.has(name));
     this.element.classList.toggle('across', this.isAcross);
-    byId('start-label').hidden = byId('tail').hidden = this.isAcross;
+    byId('start-label').hidden = this.isAcross;
     fill(byId('offset-head'), this.isAcross ? 'Partition and offset' : 'Offset');
     byId('partition').value = this.isAcross ? 'all' : asked.get('partition') ?? 0;
     byId('search').value = asked.get('search') ?? '';
@@ -114,7 +118,7 @@ export class EntryBrowser {
     this.element.classList.remove('refused');
     fill(byId('entries-problems'), problems(page));
     if (this.isAcross) {
-      this.showAcross(page);
+      if (this.isTailing) this.followAcross(page); else this.showAcross(page);
       return;
     }
     // Outside the live tail, a request is repeated only until it succeeds.
@@ -130,6 +134,19 @@ export class EntryBrowser {
       this.redraw();
       this.describe(page);
       this.markTarget(page);
+    }
+  }
+
+  followAcross(page) {
+    const isFirst = this.last?.topicId !== page.topicId;
+    this.last = page;
+    fill(byId('range'), `Following new entries${params().has('search') ? ' that match' : ''} in ${plural(page.ends.length, 'partition')}.`);
+    if (isFirst) {
+      this.entries = page.entries;
+      this.redraw();
+      ['entries-pager', 'entries-pager-below'].forEach(id => fill(byId(id)));
+    } else {
+      this.prepend(page.entries, page.gaps);
     }
   }
 
@@ -167,16 +184,22 @@ export class EntryBrowser {
     return empty(page.scanned > 0 ? 'No entry in this range matches.' : page.from === page.end ? 'There are no entries at or after that point.' : 'There are no entries before that point.');
   }
 
-  /** Adds what the live tail has found. If entries arrive faster than it shows them, it says how many it left out. */
   append(page) {
     if (page.to <= this.last.to || page.from === page.to) return;
-    const list = byId('entries');
-    const skipped = page.from - this.last.to;
+    this.prepend(page.entries, page.from > this.last.to ? [{from: this.last.to, to: page.from}] : []);
     this.last = page;
-    this.entries = [...page.entries, ...this.entries].slice(0, TAIL_ROWS_MAX);
-    if (page.entries.length > 0) list.querySelector('.empty')?.remove();
-    if (skipped > 0) list.prepend(el('p', {className: 'gap'}, `Skipped ${entryCount(skipped)} to keep up (${offsets(page.from - skipped, page.from)}).`));
-    list.prepend(...page.entries.map(entry => entryRow(entry, this.format)));
+  }
+
+  /** Adds what the live tail has found. If entries arrive faster than it shows them, it says how many it left out. */
+  prepend(entries, gaps) {
+    const list = byId('entries');
+    const shown = entries.slice(0, TAIL_ROWS_MAX - 1);
+    const skipped = gaps.reduce((sum, gap) => sum + gap.to - gap.from, entries.length - shown.length);
+    const where = gaps.length === 1 && shown.length === entries.length ? ` (${offsets(gaps[0].from, gaps[0].to)}${this.isAcross ? ` of partition ${gaps[0].partition}` : ''})` : '';
+    this.entries = [...shown, ...this.entries].slice(0, TAIL_ROWS_MAX);
+    if (shown.length > 0) list.querySelector('.empty')?.remove();
+    if (skipped > 0) list.prepend(el('p', {className: 'gap'}, `Skipped ${entryCount(skipped)} to keep up${where}.`));
+    list.prepend(...shown.map(entry => entryRow(entry, this.format)));
     while (list.children.length > TAIL_ROWS_MAX) list.lastChild.remove();
     if (!list.querySelector('summary[tabindex="0"]')) this.setTabStop(list.querySelector('summary'));
   }

@@ -1,4 +1,5 @@
 // The lists and pages of worker groups and of Kafka consumer groups.
+import {actionBar, moveAction, redriveAction} from './actions.js';
 import {heading, PagedList} from './lists.js';
 import {age, badge, column, count, el, empty, facts, fill, link, numeric, table, tiles, total} from './look.js';
 import {nodeName} from './overview.js';
@@ -36,27 +37,29 @@ const COUNTS = [
   numeric('Oldest', row => age(row.oldestMillis)),
 ];
 
-export const groupList = topic => new PagedList({path: 'groups', values: {topic}, what: 'group', hint: 'Search groups and topics',
+export const groupList = topic => new PagedList({path: 'groups', values: {topic}, what: 'group', hasLag: true, hint: 'Search groups and topics',
   none: empty('No groups yet. Create one:', `walrus group create ${topic ?? 'TOPIC'} NAME`),
   columns: [column('Group', row => link(address('/group', {topic: row.topic, group: row.group}), row.group)), topicColumn, ...COUNTS, column('Workers', workers)]});
 
-export const kafkaGroupList = topic => new PagedList({path: 'kafka-groups', values: {topic}, what: 'subscription', hint: 'Search groups and topics',
+export const kafkaGroupList = topic => new PagedList({path: 'kafka-groups', values: {topic}, what: 'subscription', hasLag: true, hint: 'Search groups and topics',
   none: empty(topic ? 'No Kafka consumer group reads this topic.' : 'There are no Kafka consumer groups.'),
   columns: [column('Group', row => link(address('/kafka-group', {group: row.group}), row.group || '(no name)')), topicColumn,
     numeric('Lag', row => row.topic ? total(row, 'lag') : '–'), column('State', kafkaState), numeric('Members', row => count(row.memberCount)),
     numeric('Partitions', row => count(row.partitions)), coordinator]});
 
-function pageWith(top, list) {
-  return {element: el('div', {}, ...top, list.element), update: () => list.update(), stop: () => list.stop()};
+function pageWith(top, list, actions) {
+  return {element: el('div', {}, ...top, list.element), update: () => list.update(), stop() { list.stop(); actions?.stop(); }};
 }
 
 export function groupPage(topic, group) {
   const summary = el('div', {id: 'figures'});
   const position = row => row.segment === undefined ? '–' : partitionLink(row, `${row.segment}:${row.offset}`, {segment: row.segment, offset: row.offset});
-  return pageWith([heading('Groups', '/groups', group), summary], new PagedList({path: 'group', values: {topic, group}, what: 'partition',
+  const list = new PagedList({path: 'group', values: {topic, group}, what: 'partition', hasLag: true,
     none: empty('This group has no partitions.'),
     columns: [column('Partition', row => partitionLink(row)), ...COUNTS, column('Workers', workers), column('Position', position), coordinator],
-    onAnswer: answer => fill(summary, groupSummary(answer.summary))}));
+    onAnswer: answer => fill(summary, groupSummary(answer.summary))});
+  const actions = actionBar(topic, [moveAction(topic, group), redriveAction(topic, group)], () => list.update());
+  return pageWith([heading('Groups', '/groups', group), actions.element, summary], list, actions);
 }
 
 function groupSummary(row) {
@@ -110,7 +113,7 @@ export function kafkaGroupPage(group) {
   const owner = (row, all) => all?.find(member => member.assignment[row.topic]?.includes?.(row.partition));
   const columns = all => [column('Partition', row => partitionLink(row)), numeric('Lag', row => row.complete ? count(row.lag) : 'unknown'),
     numeric('Committed offset', committed), numeric('End offset', row => count(row.end)), column('Assigned to', row => owner(row, all)?.clientId || owner(row, all)?.id || '–')];
-  return pageWith([heading('Kafka groups', '/kafka-groups', group), summary, members], new PagedList({path: 'kafka-group', values: {group}, what: 'partition',
+  return pageWith([heading('Kafka groups', '/kafka-groups', group), summary, members], new PagedList({path: 'kafka-group', values: {group}, what: 'partition', hasLag: true,
     none: empty('No partitions were found for this Kafka group.'),
     draw: (body, answer) => fill(body, table(columns(answer.members), answer.rows)),
     onAnswer(answer) {

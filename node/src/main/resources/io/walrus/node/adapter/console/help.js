@@ -13,7 +13,7 @@ export function listenForShortcuts() {
   byId('help-close').addEventListener('click', () => dialog.close());
   dialog.addEventListener('close', () => giveFocusBack());
   document.addEventListener('keydown', event => {
-    if (event.ctrlKey || event.altKey || event.metaKey || event.target.matches('input[type=search]')) return;
+    if (event.ctrlKey || event.altKey || event.metaKey || event.target.matches('input[type=search]') || byId('action')) return;
     if (event.key === '?') {
       event.preventDefault();
       toggle();

@@ -1,6 +1,6 @@
 // A list that the node searches and pages, so that only the rows on screen are fetched.
 import {count, el, empty, failure, fill, link, plural, problems, table} from './look.js';
-import {api, go, here, params, Poller} from './router.js';
+import {address, api, go, here, params, Poller} from './router.js';
 
 export const REFRESH_MILLIS = 3000;
 const TYPING_MILLIS = 150;
@@ -13,19 +13,20 @@ export function step(text, href) {
 export class PagedList {
   /**
    * path and values: the request under /api/v1/cluster/. what: the noun for a row. none: shown if there are no rows.
-   * columns, or draw(body, answer): how the rows look. load: adds to an answer. onAnswer: sees each answer.
+   * columns, or draw(body, answer): how the rows look. load: adds to an answer. onAnswer: sees each answer. hasLag: offers to sort by lag.
    */
-  constructor({path, values = {}, what, none, columns, isSearchable = true, hint = `Search ${what}s`, load = answer => answer, onAnswer = () => {},
+  constructor({path, values = {}, what, none, columns, isSearchable = true, hasLag = false, hint = `Search ${what}s`, load = answer => answer, onAnswer = () => {},
     draw = (body, answer) => fill(body, table(columns, answer.rows))}) {
     Object.assign(this, {what, none, draw, onAnswer});
     this.search = el('input', {id: 'search', type: 'search', maxLength: 256, placeholder: hint, 'aria-label': hint, autocomplete: 'off', spellcheck: false});
     this.search.addEventListener('input', () => this.typed());
+    this.sort = el('button', {type: 'button', id: 'sort', onclick: () => go(here({sort: params().get('sort') === 'lag' ? null : 'lag', page: null}))}, 'Sort by lag');
     this.problems = el('div', {role: 'status'});
     this.range = el('span', {id: 'range', role: 'status'});
     this.steps = el('span');
     this.body = el('div', {id: 'list', className: 'scroll'}, empty('Loading…'));
-    this.element = el('section', {}, isSearchable && el('div', {className: 'toolbar'}, this.search, el('div', {className: 'pager'}, this.range, this.steps)), this.problems, this.body);
-    this.poller = new Poller(() => api(`cluster/${path}`, {...values, search: params().get('q'), page: params().get('page')}).then(load),
+    this.element = el('section', {}, isSearchable && el('div', {className: 'toolbar'}, this.search, hasLag && this.sort, el('div', {className: 'pager'}, this.range, this.steps)), this.problems, this.body);
+    this.poller = new Poller(() => api(`cluster/${path}`, {...values, search: params().get('q'), page: params().get('page'), sort: params().get('sort')}).then(load),
       answer => this.show(answer), error => this.fail(error), REFRESH_MILLIS);
   }
 
@@ -38,6 +39,7 @@ export class PagedList {
   update() {
     const text = params().get('q') ?? '';
     if (this.search.value !== text) this.search.value = text;
+    this.sort.ariaPressed = params().get('sort') === 'lag';
     this.poller.restart();
   }
 
@@ -72,4 +74,4 @@ export class PagedList {
 }
 
 /** The title of a page about one topic or group, below a link to its list. */
-export const heading = (listName, listAddress, title) => el('div', {}, el('p', {className: 'crumb'}, link(listAddress, listName), ' /'), el('h1', {tabIndex: -1}, title));
+export const heading = (listName, listPath, title) => el('div', {}, el('p', {className: 'crumb'}, link(address(listPath), listName), ' /'), el('h1', {tabIndex: -1}, title));

@@ -106,6 +106,9 @@ export function focusKeeper() {
   return () => (was?.isConnected ? was : key && document.querySelector(`[data-key="${CSS.escape(key)}"]`) || null)?.focus();
 }
 
+/** Lets a long address wrap anywhere but in its port number. */
+export const hostAndPort = text => text.split(/(?=:\d+$)/).map((part, i) => el('span', {className: i === 0 ? 'host' : 'port'}, part));
+
 export const column = (head, cell) => ({head, cell, className: 'text'});
 export const numeric = (head, cell) => ({head, cell, className: 'num'});
 

@@ -1,7 +1,7 @@
 // The status line of every page, and the overview of the cluster and of this node.
 import {Charts} from './charts.js';
 import {REFRESH_MILLIS} from './lists.js';
-import {badge, byId, bytes, clock, column, count, dayAndClock, el, empty, facts, fill, micros, numeric, plural, problems, table, tiles, warning} from './look.js';
+import {badge, byId, bytes, clock, column, count, dayAndClock, el, empty, facts, fill, hostAndPort, micros, numeric, plural, problems, table, tiles, warning} from './look.js';
 import {api, Poller} from './router.js';
 
 const EVENTS_KEPT = 1000;
@@ -146,7 +146,7 @@ function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
     column('State', one => [condition(one), one.nearlyFull && badge('disk nearly full', 'bad')]),
     column('Role', one => one.id === leader ? 'voter, metadata leader' : one.voter ? 'voter' : 'learner'),
     column('Zone', one => one.zone || '–'),
-    {...column('Client address', one => one.clientAddress), className: 'text double'},
+    {...column('Client address', one => hostAndPort(one.clientAddress)), className: 'text double address'},
     numeric('Partitions led', one => count(one.segmentsLed)),
     numeric('Size', one => bytes(own(one).logicalBytes)),
     numeric('Stored', one => bytes(own(one).storedBytes)),

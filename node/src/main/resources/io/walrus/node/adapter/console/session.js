@@ -46,11 +46,12 @@ function welcome(viewer) {
   document.body.classList.remove('signed-out');
   byId('sign-in').hidden = true;
   byId('token').value = '';
-  document.querySelector('header nav a[href="/"]').hidden = !viewer.seesAll;
+  document.querySelector('header nav a').hidden = !viewer.seesAll;
   if (viewer.name !== undefined) {
-    // A browser that has stored the token as a password sends it by itself, and cannot be made to stop.
+    // A browser that has stored the token as a password sends it by itself, and cannot be made to stop. Actions need a sign-in.
     byId('viewer').replaceChildren(el('p', {}, 'Signed in as ', el('b', {}, viewer.name)),
-      savedToken.get() ? el('button', {type: 'button', id: 'sign-out', onclick: signOut}, 'Sign out') : '');
+      savedToken.get() ? el('button', {type: 'button', id: 'sign-out', onclick: signOut}, 'Sign out')
+        : el('button', {type: 'button', id: 'sign-in-open', onclick: () => askForToken().then(() => location.reload())}, 'Sign in for actions'));
   }
   return viewer;
 }

@@ -1,4 +1,5 @@
 // The lists of topics and cursors, and the page of one topic.
+import {actionBar, appendAction} from './actions.js';
 import {EntryBrowser} from './entries.js';
 import {groupList, kafkaGroupList, partitionLink} from './groups.js';
 import {heading, PagedList, REFRESH_MILLIS} from './lists.js';
@@ -27,7 +28,7 @@ export const topicList = () => new PagedList({path: 'topics', what: 'topic', non
   column('Retention', kept),
 ]});
 
-export const cursorList = topic => new PagedList({path: 'cursors', values: {topic, used: true}, what: 'cursor', hint: 'Search cursors and topics', none: empty('No cursor is in use.'), columns: [
+export const cursorList = topic => new PagedList({path: 'cursors', values: {topic, used: true}, what: 'cursor', hasLag: true, hint: 'Search cursors and topics', none: empty('No cursor is in use.'), columns: [
   column('Cursor', row => row.cursor),
   column('Topic', row => partitionLink(row)),
   numeric('Lag', row => row.lag === undefined ? 'unknown' : count(row.lag)),
@@ -74,6 +75,7 @@ export function topicPage(name) {
   let topic = null;
   let tab = null;
   let view = null;
+  const actions = actionBar(name, [appendAction(name)], () => { poller.restart(); view?.update(); });
 
   const poller = new Poller(() => api('cluster/topic', {topic: name}), answer => {
     topic = answer;
@@ -105,8 +107,8 @@ export function topicPage(name) {
   }
 
   return {
-    element: el('div', {}, heading('Topics', '/topics', name), warnings, figures, tabs, body),
+    element: el('div', {}, heading('Topics', '/topics', name), actions.element, warnings, figures, tabs, body),
     update() { if (topic) showTab(); else poller.restart(); },
-    stop() { poller.stop(); view?.stop(); },
+    stop() { actions.stop(); poller.stop(); view?.stop(); },
   };
 }

@@ -31,7 +31,7 @@ final class BrowseTest {
     void entriesAreRefusedIfTheRightEndsDuringTheRead() throws Exception {
         DataPlane plane = answering(DataPlane.class, this::narrowAndRead);
         var browse = new Browse(answering(ClusterQuery.Source.class, () -> plane));
-        var viewer = new Viewer(() -> rules, token.token(), true, null);
+        var viewer = new Viewer(() -> rules, "Bearer " + token.token(), true, null);
         assertThat(viewer.entriesRefusal("orders")).isEmpty();
         Vertx vertx = Vertx.vertx();
         try {

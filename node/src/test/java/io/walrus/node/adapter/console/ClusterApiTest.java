@@ -49,6 +49,12 @@ final class ClusterApiTest {
     }
 
     @Test
+    void moveIsPreviewedByANodeThatLeadsNothing() {
+        assertThat(cluster.ask("PREVIEW orders@1 GROUPMOV billing 1 30"))
+                .contains("\"entries\":30", "\"kept_entries\":90", "\"guarantee\":\"deliveries\"");
+    }
+
+    @Test
     void topicsCountTheEntriesOfOpenSegmentsOnOtherNodes() {
         assertThat(rows("topics?search=SAMP", "name", "entries")).containsExactly("samples 6");
         assertThat(cluster.page("topic?topic=orders").getMap())

@@ -56,7 +56,7 @@ final class ClusterConsoleTest {
 
     @BeforeEach
     void useAWideWindow() {
-        page.size(1280, 800);
+        page.size(1300, 800);
     }
 
     @AfterEach
@@ -232,6 +232,66 @@ final class ClusterConsoleTest {
     }
 
     @Test
+    void liveTailFollowsAllPartitionsIncludingNewOnes() throws IOException {
+        cluster.run("PARTS wide 2", "PUT wide@1 earlier");
+        open("/topics/wide");
+        page.pressEnterOn("#tail");
+        page.awaitText("#range", "Following new entries in 2 partitions");
+        cluster.run(
+                "PUT wide@0 one",
+                "ROLL wide@1",
+                "PUT wide@1 two",
+                "PARTS wide 3",
+                "PUT wide@2 three");
+        page.awaitTrue(
+                "[...document.querySelectorAll('.entry .preview')].map(it => it.textContent).sort().join() === 'earlier,one,three,two'");
+        photograph("tail");
+
+        cluster.run("PUT wide@0 quiet");
+        cluster.append("wide@2", Collections.nCopies(80, TopicRecord.of("k", "burst")));
+        page.awaitText("#entries", "Skipped 30 entries", "offsets 1–30 of partition 2");
+        page.awaitText("#entries", "quiet");
+    }
+
+    @Test
+    void listsCanBeSortedByLag() throws IOException {
+        open("/group?topic=orders&group=billing");
+        page.awaitText("#list", "orders@0", "orders@1");
+        page.pressEnterOn("#sort");
+        page.awaitText("#list", "orders@1", "orders@0");
+        photograph("sorted");
+        open("/kafka-groups?sort=lag");
+        page.awaitText("#list", "orders", "23");
+        page.pressEnterOn("#list a");
+        page.pressEnterOn("#sort");
+        page.awaitText("#list", "orders@1", "orders@2", "orders@0");
+    }
+
+    @Test
+    void withoutTokensTheConsoleSaysWhyItIsReadOnly() {
+        open("/topics/orders");
+        page.awaitText("#action-note", "read-only", "no tokens", "--tokens");
+        assertThat(page.is("document.getElementById('append').disabled")).isTrue();
+    }
+
+    @Test
+    void portNumbersStayOnOneLine() throws IOException {
+        open("/");
+        page.awaitText("#nodes", "Node 3", "iB");
+        photograph("overview");
+        // Host names of every length put the end of a line at every digit.
+        assertThat(
+                        page.text(
+                                """
+        Array.from({length: 120}, (_, length) => {
+          document.querySelector('#nodes .host').textContent = 'n'.repeat(length);
+          return document.querySelector('#nodes .port').getClientRects().length;
+        }).every(lines => lines === 1)
+        """))
+                .isEqualTo("true");
+    }
+
+    @Test
     void lagAndDeadLettersAreOnScreenOnAPhone() throws IOException {
         page.size(390, 800);
         open("/");
@@ -246,7 +306,7 @@ final class ClusterConsoleTest {
             assertThat(page.is("document.documentElement.scrollWidth <= 390")).as(list).isTrue();
         }
         page.awaitText("[data-label='Dead letters']", "2");
-        page.photograph(Files.createDirectories(Path.of("target", "console")).resolve("phone.png"));
+        photograph("phone");
     }
 
     /** Runs last, because it stops a node. */
@@ -290,6 +350,11 @@ final class ClusterConsoleTest {
                         found ->
                                 found.encode().contains("Skipped segment")
                                         && found.getJsonArray("entries").size() >= 2);
+    }
+
+    private static void photograph(String name) throws IOException {
+        page.photograph(
+                Files.createDirectories(Path.of("target", "console")).resolve(name + ".png"));
     }
 
     private static void open(String path) {

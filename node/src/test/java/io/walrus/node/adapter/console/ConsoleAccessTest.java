@@ -226,6 +226,7 @@ final class ConsoleAccessTest {
         return List.of(
                 "/api/v1/topics/" + topic + "/entries",
                 "/api/v1/cluster/entries?topic=" + topic,
+                "/api/v1/cluster/tail?since=0-0&topic=" + topic,
                 "/api/v1/cluster/search?topic=" + topic);
     }
 

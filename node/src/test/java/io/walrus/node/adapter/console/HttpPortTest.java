@@ -222,7 +222,7 @@ class HttpPortTest {
     }
 
     @Test
-    void nothingCanBeChangedThere() throws Exception {
+    void reportsAreReadOnly() throws Exception {
         HttpResponse<String> refused =
                 HTTP.send(request("/api/v1/topics").DELETE().build(), BodyHandlers.ofString());
         assertThat(refused.statusCode()).isEqualTo(405);
