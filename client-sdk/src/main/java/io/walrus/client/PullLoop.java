@@ -132,7 +132,8 @@ final class PullLoop<T> {
                         });
         if (!policy.isTransient(failure)) {
             reportOnce(causeOf(failure), failure);
-        } else if (earlier >= STALL_RETRIES) {
+        } else if (earlier >= STALL_RETRIES || WalrusClientException.isUnreachable(failure)) {
+            // A failure to connect has already taken all of the transport's attempts.
             reportOnce("transient", failure);
         }
     }

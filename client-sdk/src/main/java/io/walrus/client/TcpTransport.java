@@ -16,6 +16,7 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -56,6 +57,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     private final LongPollConnections longPolls;
     private final ConnectFailures connectFailures = new ConnectFailures();
 
+    /** Shared with the connections for long polls, so that a client logs each outage once. */
+    private final AtomicBoolean isOutageLogged;
+
     private final Queue<PendingRequest> inbox = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean turnIsComing = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -85,6 +89,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                 new Random(),
                 eventLoop,
                 new HostLookups(vertx),
+                new AtomicBoolean(),
                 false);
     }
 
@@ -95,7 +100,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             RandomGenerator random,
             Context context,
             HostLookups hosts,
+            AtomicBoolean isOutageLogged,
             boolean isForLongPolls) {
+        this.isOutageLogged = isOutageLogged;
         this.hosts = hosts;
         this.isForLongPolls = isForLongPolls;
         this.vertx = vertx;
@@ -116,7 +123,14 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                         context,
                         () ->
                                 new TcpTransport(
-                                        vertx, options, nanoClock, random, context, hosts, true));
+                                        vertx,
+                                        options,
+                                        nanoClock,
+                                        random,
+                                        context,
+                                        hosts,
+                                        isOutageLogged,
+                                        true));
         this.verticleEnd = UndeployHook.of(context, this::endWithVerticle);
     }
 
@@ -265,6 +279,10 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
 
     @Override
     public void onReplies(TcpSession from) {
+        if (isOutageLogged.get()) {
+            isOutageLogged.set(false);
+            PullLoop.LOGGER.log(Level.INFO, "The Walrus client has connected to " + from.address());
+        }
         failedRounds = 0;
         heardNanos = nanoClock.getAsLong();
         pump();
@@ -286,6 +304,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             // A balancer or a forwarded port may stand before a server that is gone.
             addressIndex = (addressIndex + 1) % addresses.size();
             failedRounds++;
+            if (failedRounds >= addresses.size()) {
+                logOutage();
+            }
         }
         failInFlight(from, whyThere, cause);
         failNumbered(whyThere, cause);
@@ -456,11 +477,26 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         }
         failedRounds++;
         connecting = false;
+        logOutage();
         if (options.getConnectRoundsMax() > 0 && failedRounds >= options.getConnectRoundsMax()) {
             failedRounds = 0;
             failWaiting(failure);
         }
         pump();
+    }
+
+    /**
+     * Streams, tables and transactions retry for a minute or more before they fail. Whoever limits
+     * the rounds, such as the command line, gets the failures promptly and reports them.
+     */
+    private void logOutage() {
+        if (options.getConnectRoundsMax() == 0
+                && !closed.get()
+                && !isOutageLogged.getAndSet(true)) {
+            PullLoop.LOGGER.log(
+                    Level.WARNING,
+                    "The Walrus client keeps retrying, but " + cannotConnect(null).getMessage());
+        }
     }
 
     private void failWaiting(Throwable cause) {

@@ -10,6 +10,7 @@ import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Sends the requests of a client's transactions, all of which are safe to repeat. */
 final class TransactionRequests implements RetryPolicy.Timer {
@@ -31,6 +32,9 @@ final class TransactionRequests implements RetryPolicy.Timer {
     final int batchBytesMax;
     private final LongSupplier nanoClock;
 
+    /** The failure of the latest attempt, or null if it succeeded. */
+    private volatile @Nullable Throwable lastFailure;
+
     TransactionRequests(
             VerbClient client,
             Context eventLoop,
@@ -49,7 +53,16 @@ final class TransactionRequests implements RetryPolicy.Timer {
     }
 
     <T> Future<T> retried(Supplier<Future<T>> request) {
-        return RetryPolicy.REPEATABLE.retry(this, request);
+        return RetryPolicy.REPEATABLE.retry(
+                this, () -> request.get().andThen(answer -> lastFailure = answer.cause()));
+    }
+
+    /** Returns the likely reason for a delay, unless the client cannot reach any node. */
+    String whyDelayed(String likely) {
+        Throwable last = lastFailure;
+        return last != null && WalrusClientException.isUnreachable(last)
+                ? "the client " + last.getMessage()
+                : likely;
     }
 
     Future<Epoch> init(String id, int timeoutMillis) {

@@ -159,7 +159,7 @@ final class TransactionRun<T> {
     private Throwable notStarted(String reason) {
         return timedOut(
                 "the transaction did not start within %d ms, because %s"
-                        .formatted(timeoutMillis, reason));
+                        .formatted(timeoutMillis, requests.whyDelayed(reason)));
     }
 
     /** The code is the one with which the coordinator would refuse the commit. */

@@ -244,6 +244,11 @@ public class WalrusClientException extends RuntimeException {
                 ErrorCode.BAD_REQUEST, message.substring(message.indexOf(' ') + 1));
     }
 
+    static boolean isUnreachable(@Nullable Throwable failure) {
+        return failure instanceof WalrusClientException known
+                && known.kind() == Kind.CANNOT_CONNECT;
+    }
+
     static boolean isClosed(Throwable failure) {
         return failure instanceof WalrusClientException known && known.kind() == Kind.CLOSED;
     }
