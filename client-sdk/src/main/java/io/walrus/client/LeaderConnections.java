@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A connection to each node that leads a segment which this client writes, beside the one for all
@@ -28,7 +29,7 @@ final class LeaderConnections {
     private static final long AVOID_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final NodeConnection any;
-    private final Function<String, NodeConnection> connect;
+    private final @Nullable Function<String, NodeConnection> connect;
     private final LongSupplier nanoClock;
     private final Map<Integer, String> addresses = new HashMap<>();
     private final Map<String, NodeConnection> connections = new HashMap<>();
@@ -45,7 +46,7 @@ final class LeaderConnections {
      */
     LeaderConnections(
             NodeConnection any,
-            Function<String, NodeConnection> connect,
+            @Nullable Function<String, NodeConnection> connect,
             LongSupplier nanoClock,
             HedgedRequest.Later later) {
         this.any = any;
@@ -55,8 +56,16 @@ final class LeaderConnections {
         this.nanoClock = nanoClock;
     }
 
+    /** Sends everything through one node, without asking for the addresses of the others. */
+    static LeaderConnections only(NodeConnection any) {
+        return new LeaderConnections(any, null, System::nanoTime, (millis, hedge) -> {});
+    }
+
     /** The connection to a node; never fails. */
     Future<NodeConnection> to(int node) {
+        if (connect == null) {
+            return Future.succeededFuture(any);
+        }
         if (addresses.containsKey(node)) {
             return Future.succeededFuture(connectionTo(node));
         }

@@ -8,6 +8,7 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.SocketAddress;
+import io.walrus.internal.InProcessLink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
@@ -22,6 +23,7 @@ import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import io.walrus.report.PartitionStatus;
 import io.walrus.report.ReportJson;
+import io.walrus.report.TopicState;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,9 +48,8 @@ final class VerbClient implements WalrusClient {
     private final RecordFallback toConsecutive =
             new RecordFallback(System::nanoTime, Incarnations.RECHECK_NANOS);
 
-    /** Asks partition 0, because the state of a whole topic grows with its partitions. */
     private final PartitionCounts counts =
-            new PartitionCounts(topic -> partitions(Partition.of(topic).name()), System::nanoTime);
+            new PartitionCounts(this::lookUpPartitions, System::nanoTime);
 
     private final PartitionRouter router;
     private final TransactionPool transactions;
@@ -57,12 +59,15 @@ final class VerbClient implements WalrusClient {
     /** Null where appends are sent as they are. */
     private final IdempotentAppends appends;
 
+    /** Null unless this is the client of an embedded node, and resends appends. */
+    private final @Nullable InProcessTransport inProcess;
+
     VerbClient(Vertx vertx, CommandTransport transport) {
         this(vertx, transport, new WalrusClientOptions());
     }
 
     VerbClient(Vertx vertx, CommandTransport transport, WalrusClientOptions options) {
-        this(vertx, transport, null, options, null);
+        this(vertx, transport, null, options, null, null);
     }
 
     private VerbClient(
@@ -70,7 +75,9 @@ final class VerbClient implements WalrusClient {
             CommandTransport transport,
             IdempotentAppends appends,
             WalrusClientOptions options,
-            @Nullable SocketAddress server) {
+            @Nullable SocketAddress server,
+            @Nullable InProcessTransport inProcess) {
+        this.inProcess = inProcess;
         this.vertx = vertx;
         this.transport = transport;
         this.appends = appends;
@@ -89,7 +96,7 @@ final class VerbClient implements WalrusClient {
         var transport = TcpTransport.create(vertx, eventLoop, options);
         SocketAddress server = options.socketAddresses().get(0);
         if (!options.isStoredOnce()) {
-            return new VerbClient(vertx, transport, null, options, server);
+            return new VerbClient(vertx, transport, null, options, server, null);
         }
         var leaders =
                 new LeaderConnections(
@@ -104,7 +111,19 @@ final class VerbClient implements WalrusClient {
                 new IdempotentAppends(
                         vertx, eventLoop, transport, leaders, options, System::nanoTime);
         transport.ended().onComplete(ended -> appends.abandon());
-        return new VerbClient(vertx, transport, appends, options, server);
+        return new VerbClient(vertx, transport, appends, options, server, null);
+    }
+
+    static VerbClient over(Vertx vertx, CommandTransport given, WalrusClientOptions options) {
+        ClientMetrics metrics = options.getMetrics();
+        if (!(given instanceof InProcessLink link) || !options.isStoredOnce()) {
+            return new VerbClient(
+                    vertx, new CallerContextTransport(vertx, given, metrics), options);
+        }
+        Context eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
+        var inProcess = new InProcessTransport(eventLoop, given, link, options);
+        var transport = new CallerContextTransport(vertx, inProcess, metrics);
+        return new VerbClient(vertx, transport, inProcess.appends(), options, null, inProcess);
     }
 
     private static NodeConnection connectionTo(
@@ -152,11 +171,27 @@ final class VerbClient implements WalrusClient {
 
     private Future<Void> putUntraced(String topic, Buffer payload) {
         var put = new Command.Put(topic, payload);
-        return router.send(
-                topic,
-                payload.length(),
-                false,
-                known -> known == null ? putWhole(put) : putSplit(put, known));
+        PartitionRouter.Append<Void> send =
+                known -> known == null ? putWhole(put) : putSplit(put, known);
+        return inTurn(payload::length, () -> router.send(topic, payload.length(), false, send));
+    }
+
+    /** Every append outside a transaction starts here, before it is routed. */
+    private <T> Future<T> inTurn(LongSupplier bytes, Supplier<Future<T>> append) {
+        return inProcess == null ? append.get() : inProcess.append(bytes.getAsLong(), append);
+    }
+
+    private Future<Place> appendInTurn(Command.OnTopic command) {
+        return inTurn(command::entryBytes, () -> append(command));
+    }
+
+    /** Asks partition 0, because the state of a whole topic grows with its partitions. */
+    private Future<Integer> lookUpPartitions(String topic) {
+        var state = new Command.State(Partition.of(topic).name());
+        Future<Reply> reply =
+                inProcess == null ? transport.send(state) : inProcess.sendAhead(state);
+        return read(reply, state, VerbClient::json)
+                .map(json -> Math.max(1, ReportJson.read(json, TopicState.class).partitions()));
     }
 
     /**
@@ -226,15 +261,15 @@ final class VerbClient implements WalrusClient {
 
     private Future<Place> appendTraced(Command.OnTopic plain) {
         if (!tracing.isEnabled()) {
-            return append(plain);
+            return appendInTurn(plain);
         }
         return tracing.send(
                 plain.topic(),
                 recordsOf(plain.entries()),
                 traced ->
                         traced.get(0).isPlain()
-                                ? append(plain)
-                                : new RecordBatch(plain.topic(), traced, this::append)
+                                ? appendInTurn(plain)
+                                : new RecordBatch(plain.topic(), traced, this::appendInTurn)
                                         .appendWhole()
                                         .map(places -> places.get(0).place()));
     }
@@ -256,14 +291,15 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Place> appendOnce(String topic, AppendId id, List<TopicRecord> records) {
-        return appends == null
+        return appends == null || inProcess != null
                 ? WalrusClient.super.appendOnce(topic, id, records)
                 : appends.appendOnce(topic, id, records);
     }
 
     /** Appends records that already have their trace headers, if they need any. */
     Future<List<RecordPlace>> appendUntraced(String topic, List<TopicRecord> records) {
-        return route(topic, records, this::append);
+        var batch = new RecordBatch(TopicName.check(topic), records, this::append);
+        return inTurn(batch::bytes, () -> route(topic, batch));
     }
 
     /** Divides records among their partitions, and passes each part to {@code send}. */
@@ -271,7 +307,10 @@ final class VerbClient implements WalrusClient {
             String topic,
             List<TopicRecord> records,
             Function<Command.OnTopic, Future<Place>> send) {
-        var batch = new RecordBatch(TopicName.check(topic), records, send);
+        return route(topic, new RecordBatch(TopicName.check(topic), records, send));
+    }
+
+    private Future<List<RecordPlace>> route(String topic, RecordBatch batch) {
         return router.send(
                 topic,
                 batch.bytes(),
@@ -569,6 +608,10 @@ final class VerbClient implements WalrusClient {
     @Override
     public Future<Void> close() {
         transactions.close();
+        if (inProcess != null) {
+            return Contexts.closingOnCaller(
+                    inProcess.drain().eventually(router::close).eventually(transport::close));
+        }
         return Contexts.closingOnCaller(
                 router.close()
                         .compose(

@@ -47,10 +47,10 @@ import java.util.function.Function;
  * context, or on the client's own event loop if the caller has none.
  *
  * <p>A future fails with a {@link WalrusClientException}, which reports whether a retry is safe and
- * whether the request may have taken effect. Over TCP, the client resends appends until they time
- * out, and each is stored only once (see {@link WalrusClientOptions#isStoredOnce}). It does not
- * resend other requests. If a name or a number is invalid, the method itself throws an {@link
- * IllegalArgumentException}.
+ * whether the request may have taken effect. Over TCP and in an embedded node, the client resends
+ * appends until they time out, and each is stored only once (see {@link
+ * WalrusClientOptions#isStoredOnce}). It does not resend other requests. If a name or a number is
+ * invalid, the method itself throws an {@link IllegalArgumentException}.
  *
  * <p>A name such as {@code orders@2} addresses one {@link Partition} wherever a topic is expected.
  * The plain name stands for all partitions. A {@link Place} or a topic offset belongs to one
@@ -112,8 +112,7 @@ public interface WalrusClient {
      */
     static WalrusClient over(Vertx vertx, CommandTransport transport, WalrusClientOptions options) {
         VertxVersion.requireSupported();
-        return new VerbClient(
-                vertx, new CallerContextTransport(vertx, transport, options.getMetrics()), options);
+        return VerbClient.over(vertx, transport, options);
     }
 
     /**

@@ -254,7 +254,8 @@ public final class WalrusNode {
     /**
      * Returns an in-process client of this node. It has the same interface as a TCP client and
      * behaves like a single connection: the same ordering and limits apply, and results are
-     * delivered on the caller's context. Its appends are sent once, without sequence numbers.
+     * delivered on the caller's context. It resends appends until they time out, and each is stored
+     * only once.
      *
      * <p>Closing the client does not affect the node or other clients. The client is closed
      * automatically when the verticle that requested it is undeployed, or when the node stops.
@@ -267,7 +268,8 @@ public final class WalrusNode {
 
     /**
      * Returns an in-process client like {@link #client()}, with the tracing policy and the metrics
-     * of the given options. The other options apply only to TCP, and are ignored.
+     * of the given options. Its appends follow {@code storedOnce}, {@code requestTimeoutMillis} and
+     * the reconnect pauses. The other options apply only to TCP, and are ignored.
      */
     public WalrusClient client(WalrusClientOptions clientOptions) {
         var own = new WalrusClientOptions(clientOptions).setFrameBytesMax(options.frameBytesMax());

@@ -2,11 +2,14 @@ package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
+import io.walrus.internal.InProcessLink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Serves clients in the node's own process; deploy one instance, on an event loop. Undeploying it
@@ -15,7 +18,7 @@ import java.util.function.Consumer;
 public final class LocalVerticle extends VerticleBase {
 
     /** The connection of one client; {@link LocalSession} says what it guarantees. */
-    public interface Connection {
+    public interface Connection extends InProcessLink {
         /** Carries out one command; any thread. The answer comes once, also for a refusal. */
         void ask(Command command, Consumer<Reply> answer);
 
@@ -30,7 +33,9 @@ public final class LocalVerticle extends VerticleBase {
 
     private final ProtocolOptions options;
     private final Future<ProtocolVerticle.Services> services;
-    private final List<LocalSession> sessions = new CopyOnWriteArrayList<>();
+
+    /** Each open session, with the action that lets its client finish. */
+    private final Map<LocalSession, Supplier<Future<Void>>> sessions = new ConcurrentHashMap<>();
 
     /**
      * @param services completes when the node is ready to serve
@@ -43,7 +48,7 @@ public final class LocalVerticle extends VerticleBase {
     /** Any thread, once the deployment has succeeded. */
     public Connection open() {
         var session = new LocalSession(context, services, options);
-        sessions.add(session);
+        sessions.put(session, Future::succeededFuture);
         return new Connection() {
             @Override
             public void ask(Command command, Consumer<Reply> answer) {
@@ -53,6 +58,21 @@ public final class LocalVerticle extends VerticleBase {
             @Override
             public void askApart(Command command, Consumer<Reply> answer) {
                 session.ask(command, true, answer);
+            }
+
+            @Override
+            public int requestsMax() {
+                return options.inFlightRequestsMax();
+            }
+
+            @Override
+            public long bytesMax() {
+                return options.inFlightBytesMax();
+            }
+
+            @Override
+            public void beforeStop(Supplier<Future<Void>> action) {
+                sessions.replace(session, action);
             }
 
             @Override
@@ -69,6 +89,9 @@ public final class LocalVerticle extends VerticleBase {
 
     @Override
     public Future<?> stop() {
-        return Future.join(sessions.stream().map(LocalSession::finish).toList());
+        var finished = new ArrayList<Future<Void>>();
+        sessions.forEach(
+                (session, client) -> finished.add(client.get().eventually(session::finish)));
+        return Future.join(finished);
     }
 }
