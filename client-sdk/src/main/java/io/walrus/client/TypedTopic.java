@@ -6,6 +6,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -81,6 +82,22 @@ public final class TypedTopic<K, V> {
     /** Appends a record as a part of a transaction. */
     public Future<RecordPlace> append(Transaction transaction, @Nullable K key, @Nullable V value) {
         return transaction.append(name, record(key, value));
+    }
+
+    /**
+     * Appends {@linkplain #record records} only if the partition ends at the expected offset, as
+     * {@link WalrusClient#appendIfAt} does. If the topic has several partitions, call it on the
+     * result of {@link #partitionOf}.
+     *
+     * @return a future with the offset after the batch, or with an {@link OffsetConflictException}
+     */
+    public Future<Long> appendIfAt(long expectedOffset, List<TopicRecord> records) {
+        return client.appendIfAt(name, expectedOffset, records);
+    }
+
+    /** Like {@link #appendIfAt(long, List)}, for one record. */
+    public Future<Long> appendIfAt(long expectedOffset, @Nullable K key, @Nullable V value) {
+        return appendIfAt(expectedOffset, List.of(record(key, value)));
     }
 
     /** Moves a named cursor past an entry of this topic, as a part of a transaction. */

@@ -285,7 +285,9 @@ final class VerbClient implements WalrusClient {
     public Future<Long> appendIfAt(
             String partition, long expectedOffset, List<TopicRecord> records) {
         Function<List<TopicRecord>, Future<Long>> send =
-                batch -> new RecordBatch(partition, batch, this::append).appendIfAt(expectedOffset);
+                batch ->
+                        new RecordBatch(partition, batch, this::appendInTurn)
+                                .appendIfAt(expectedOffset);
         return tracing.isEnabled() ? tracing.send(partition, records, send) : send.apply(records);
     }
 

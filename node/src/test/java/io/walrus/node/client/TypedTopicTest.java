@@ -11,6 +11,7 @@ import io.walrus.client.Codec;
 import io.walrus.client.DeadLetter;
 import io.walrus.client.GroupWorker;
 import io.walrus.client.GroupWorkerOptions;
+import io.walrus.client.OffsetConflictException;
 import io.walrus.client.RecordDecodeException;
 import io.walrus.client.RecordPlace;
 import io.walrus.client.TopicGroupOptions;
@@ -124,6 +125,22 @@ class TypedTopicTest {
         assertThatThrownBy(() -> readAll(orders)).isInstanceOf(RecordDecodeException.class);
         assertThatThrownBy(() -> orders.reader(toEnd()).blockingStream().forEach(seen::add))
                 .isInstanceOf(RecordDecodeException.class);
+    }
+
+    @Test
+    void conditionalAppendsFollowEarlierCallsOfAnEmbeddedClient() {
+        await(client.setPartitions(app.topic, 3));
+        var embedded =
+                node.node().client().topic(app.topic, Codec.string(), Codec.json(Order.class));
+        var tea = await(embedded.partitionOf("tea"));
+
+        embedded.append("tea", ONE);
+        tea.partitionOf("tea"); // Any other request waits until the append has been routed.
+        assertThat(await(tea.appendIfAt(1, "tea", TWO))).isEqualTo(2);
+
+        assertThatThrownBy(() -> await(tea.appendIfAt(1, "tea", ONE)))
+                .isInstanceOf(OffsetConflictException.class);
+        assertThat(readAll(tea)).extracting(TypedEntry::value).containsExactly(ONE, TWO);
     }
 
     @Test
