@@ -21,6 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The script beside the jar: the same command line, sooner. */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
@@ -129,9 +131,6 @@ class LauncherTest {
     @Test
     void profileNamedLikeACommandDoesNotSelectTheOptionsOfANode(@TempDir Path home)
             throws IOException {
-        Path java = Files.createDirectory(home.resolve("bin")).resolve("java");
-        Files.writeString(java, "#!/bin/sh\necho \"$@\"\n");
-        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
 
         for (String line :
                 List.of("--profile dev get t", "--profile=dev get t", "profile use dev")) {
@@ -140,10 +139,52 @@ class LauncherTest {
         assertThat(javaArguments(home, "--profile topic bench put t")).contains("MaxInlineLevel");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "get, -XX:+UseG1GC, UseSerialGC",
+        "get, \"-XX:+UseZGC\", UseSerialGC",
+        "get, -XX:-TieredCompilation, TieredStopAtLevel",
+        "get, -XX:+UsePerfData, UsePerfData",
+        "get, -verbose:gc, Xlog",
+        "get, -Dio.netty.jfr.enabled=true, jfr.enabled",
+        "node, -XX:MaxInlineLevel=9, MaxInlineLevel",
+        "node, -XX:InitialTenuringThreshold=7, MaxTenuringThreshold"
+    })
+    void optionOfTheUserReplacesOnlyTheOneThatConflicts(
+            String command, String own, String omitted, @TempDir Path home) throws IOException {
+        var expected = new ArrayList<>(List.of(javaArguments(home, command).split(" ")));
+        assertThat(expected.removeIf(option -> option.contains(omitted))).isTrue();
+        Path file = Files.writeString(home.resolve("options"), "-ea\n" + own + "\n");
+
+        for (Map<String, String> environment :
+                List.of(
+                        Map.of("JDK_JAVA_OPTIONS", "-Dmail=a@b " + own),
+                        Map.of("JAVA_TOOL_OPTIONS", own),
+                        Map.of("_JAVA_OPTIONS", own),
+                        Map.of("JDK_JAVA_OPTIONS", "@" + file),
+                        Map.of("JAVA_TOOL_OPTIONS", "-XX:VMOptionsFile=" + file))) {
+            assertThat(javaArguments(home, command, environment))
+                    .as("%s", environment)
+                    .isEqualTo(String.join(" ", expected));
+        }
+        assertThat(javaArguments(home, command, Map.of("JDK_JAVA_OPTIONS", "\"@my file\"")))
+                .startsWith("-jar ");
+    }
+
     private static String javaArguments(Path javaHome, String line) throws IOException {
+        return javaArguments(javaHome, line, Map.of());
+    }
+
+    private static String javaArguments(Path javaHome, String line, Map<String, String> environment)
+            throws IOException {
+        Path java = Files.createDirectories(javaHome.resolve("bin")).resolve("java");
+        Files.writeString(java, "#!/bin/sh\necho \"$@\"\n");
+        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
         var command = new ArrayList<>(List.of(line.split(" ")));
         command.add(0, WalrusJar.path().resolveSibling("walrus").toString());
         var builder = new ProcessBuilder(command);
+        builder.environment().keySet().removeIf(name -> name.endsWith("_OPTIONS"));
+        builder.environment().putAll(environment);
         builder.environment().put("JAVA_HOME", javaHome.toString());
         // No directory can be created here, so no archive is written in the background.
         builder.environment().put("XDG_CACHE_HOME", "/dev/null");
