@@ -43,7 +43,7 @@ final class NodeSettings {
     @Option(
             names = "--log-file",
             paramLabel = "FILE",
-            description = "The node's log file (default: standard error).")
+            description = "The node's log file, which it rotates (default: standard error).")
     private @Nullable Path logFile;
 
     @Option(

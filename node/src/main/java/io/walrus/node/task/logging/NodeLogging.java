@@ -7,7 +7,6 @@ import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.ConsoleAppender;
-import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
@@ -26,7 +25,8 @@ import org.slf4j.LoggerFactory;
 /** Sends the log of the process to a file, or its warnings to standard error. */
 public final class NodeLogging {
 
-    private static final String PATTERN = "%d{HH:mm:ss.SSS} %-5level %logger{0} - %msg%n%ex{full}";
+    private static final String PATTERN =
+            "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0} - %msg%n%ex{full}";
 
     /**
      * These warn, with a stack trace for each, of connections that come in the moment in which a
@@ -36,6 +36,7 @@ public final class NodeLogging {
             List.of("io.netty.bootstrap.ServerBootstrap", "io.netty.channel.AbstractChannel");
 
     private static final String RAFT_LIBRARY = "com.alipay";
+    private static final long FILE_BYTES_MAX = 32 << 20;
 
     /** Matches the messages that are not logged. */
     private static volatile Predicate<String> isMuted = message -> false;
@@ -67,12 +68,15 @@ public final class NodeLogging {
         if (parent != null && !Files.isDirectory(parent)) {
             throw new IOException("--log-file: no such directory: " + parent);
         }
-        var file = new FileAppender<ILoggingEvent>();
-        file.setFile(logFile.toString());
+
         var context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
-        start(context, file, Level.INFO, Level.WARN);
+        toFile(context, logFile, FILE_BYTES_MAX);
         watchForOutOfMemory(context);
+    }
+
+    static void toFile(LoggerContext context, Path logFile, long bytesMax) {
+        start(context, LogRotation.appender(context, logFile, bytesMax), Level.INFO, Level.WARN);
     }
 
     /** Vert.x, Netty and the Raft library catch errors on their threads, and only log them. */

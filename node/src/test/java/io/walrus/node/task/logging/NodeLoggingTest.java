@@ -7,13 +7,22 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.OutputStreamAppender;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a person reads on standard error. */
+/** What a person reads on standard error and in the log file. */
 class NodeLoggingTest {
 
     private final LoggerContext context = new LoggerContext();
@@ -40,6 +49,52 @@ class NodeLoggingTest {
 
         assertThat(logged).contains("x\\x1b[2J").doesNotContain("\033").endsWith("\n");
         assertThat(logged.lines().skip(1)).isNotEmpty().allMatch(line -> line.matches("\\s.*"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"walrus.log", "100%d (a) %i {b}.gz"})
+    void fullFileIsRotatedAndTheNewestLinesAreKept(String name, @TempDir Path dir)
+            throws IOException {
+        logNumbersTo(dir.resolve(name));
+
+        var lines = new ArrayList<String>();
+        for (String suffix : List.of(".5", ".4", ".3", ".2", ".1", "")) {
+            lines.addAll(Files.readAllLines(dir.resolve(name + suffix)));
+        }
+        assertThat(dir.toFile().list()).hasSize(6);
+        assertThat(lines)
+                .hasSizeLessThan(100)
+                .allSatisfy(line -> OffsetDateTime.parse(line.split(" ", 2)[0]))
+                .map(line -> Integer.valueOf(line.split(" - ", 2)[1]))
+                .isEqualTo(IntStream.range(100 - lines.size(), 100).boxed().toList());
+    }
+
+    @Test
+    void linkIsNotRotated(@TempDir Path dir) throws IOException {
+        Path target = Files.createFile(dir.resolve("target"));
+
+        logNumbersTo(Files.createSymbolicLink(dir.resolve("stdout"), target));
+
+        assertThat(Files.readAllLines(target)).hasSize(100);
+    }
+
+    @Test
+    void fileThatCannotBeRenamedLosesNothing(@TempDir Path dir) throws IOException {
+        Files.createDirectory(dir.resolve("log.0"));
+        Path old = Files.writeString(dir.resolve("log.1"), "old");
+
+        logNumbersTo(dir.resolve("log"));
+
+        assertThat(Files.readAllLines(dir.resolve("log"))).hasSize(100);
+        assertThat(old).hasContent("old");
+    }
+
+    private void logNumbersTo(Path file) {
+        context.setMDCAdapter(new LogbackMDCAdapter());
+        context.start();
+        NodeLogging.toFile(context, file, 200);
+        IntStream.range(0, 100).forEach(number -> context.getLogger("test").info("{}", number));
+        context.stop();
     }
 
     @Test
