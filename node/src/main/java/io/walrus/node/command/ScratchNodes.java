@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -16,6 +17,12 @@ import java.util.stream.Stream;
 
 /** Hides the nodes that only exercise the code from other processes and from the log. */
 final class ScratchNodes {
+
+    /**
+     * Starts the names of their topics. It is random, so that no real topic is hidden with them.
+     */
+    static final String TOPIC =
+            "warm-up-" + Integer.toHexString(ThreadLocalRandom.current().nextInt());
 
     private ScratchNodes() {}
 
@@ -42,13 +49,17 @@ final class ScratchNodes {
                 });
     }
 
-    /** Matches the log messages that name the directory or the Raft address of one of the nodes. */
+    /**
+     * Matches the log messages that name a topic, the directory or the Raft address of one of the
+     * nodes.
+     */
     static Predicate<String> mentions(List<NodeOptions> nodes) {
         return Pattern.compile(
                         nodes.stream()
                                 .flatMap(
                                         node ->
                                                 Stream.of(
+                                                        TOPIC,
                                                         node.directory().toString(),
                                                         "127.0.0.1:" + node.raftPort()))
                                 .map(name -> Pattern.quote(name) + "\\b")

@@ -24,8 +24,8 @@ import java.util.function.IntPredicate;
 final class WarmUpRequests {
     static final int REPEATS = 1_000;
 
-    private static final String TOPIC = "warm-up";
-    private static final String KAFKA_TOPIC = "warm-up-kafka";
+    private static final String TOPIC = ScratchNodes.TOPIC;
+    private static final String KAFKA_TOPIC = TOPIC + "-kafka";
     private static final Buffer PAYLOAD = Buffer.buffer(new byte[100]);
     private static final int BURST_EVERY = 50;
     private static final int BURST_ENTRIES = 200;

@@ -72,7 +72,7 @@ class WarmUpTest {
     }
 
     @Test
-    void scratchNodesLeaveNoRaftWarningsInTheLog() throws IOException, JoranException {
+    void scratchNodesLeaveNoWarningsInTheLog() throws IOException, JoranException {
         assumeTrue(
                 Files.getFileStore(dir).getUsableSpace() > 2L << 30,
                 "the disk is too full for a warm-up");
@@ -81,7 +81,9 @@ class WarmUpTest {
         LongSupplier entries =
                 () -> {
                     LoggerFactory.getLogger("com.alipay.sofa.jraft")
-                            .warn("real warning {} about 127.0.0.1:6001", looks.incrementAndGet());
+                            .warn(
+                                    "real warning {} about warm-up on 127.0.0.1:6001",
+                                    looks.incrementAndGet());
                     return looks.get() < 8 ? 0 : WarmUp.BUSY_ENTRIES;
                 };
 
@@ -97,6 +99,7 @@ class WarmUpTest {
         assertThat(Files.readAllLines(log))
                 .noneMatch(
                         line -> line.contains(WarmUp.DIRECTORY) || line.contains("term_unmatched"))
+                .noneMatch(line -> line.contains("will be deleted"))
                 .filteredOn(line -> line.contains("real warning"))
                 .hasSize(looks.intValue());
     }
