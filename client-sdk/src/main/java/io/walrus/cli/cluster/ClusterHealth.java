@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,19 +26,17 @@ import java.util.stream.Stream;
  *
  * @param levels the feature levels as the node sent them, with any keys of a later release
  * @param nodes what each node of the cluster said of itself
- * @param draining nodes that are being emptied, which is no problem
  * @param replicas how the replicas stand; null if the asked node says nothing
- * @param clusterWarnings the asked node's warnings about the whole cluster
+ * @param cluster the cluster as the asked node knows it
  */
 record ClusterHealth(
         HealthReport verdict,
         Optional<JsonObject> levels,
         List<NodeAnswer> nodes,
-        List<Integer> draining,
         ReplicaView replicas,
-        List<String> clusterWarnings) {
+        MetricsReport cluster) {
 
-    /** One node: what it said, or null if it did not answer. */
+    /** One node: what it said, or null if it did not answer this client at its address. */
     record NodeAnswer(int id, String address, MetricsReport view) {
         Stream<String> warnings() {
             return Stream.concat(view.diskForecast().stream(), view.clockWarning().stream())
@@ -47,7 +44,10 @@ record ClusterHealth(
         }
     }
 
-    /** Asks all nodes at once, by the addresses that the connected one knows. */
+    /**
+     * Asks the connected node for the verdict, and the others for their details. Their advertised
+     * addresses may be out of this client's reach, which does not affect a node's verdict.
+     */
     static ClusterHealth ask(ServerConnection connection) {
         MetricsReport cluster =
                 ServerConnection.report(
@@ -59,15 +59,16 @@ record ClusterHealth(
                 reply.map(json -> ReportJson.read(json, HealthReport.class))
                         .orElseGet(
                                 () ->
-                                        EarlierReleaseHealth.of(
-                                                connection, cluster, nodes, replicas));
+                                        plus(
+                                                EarlierReleaseHealth.of(
+                                                        connection, cluster, nodes, replicas),
+                                                unreachable(nodes)));
         return new ClusterHealth(
-                plus(verdict, unreachable(nodes, verdict)),
+                verdict,
                 reply.flatMap(ClusterHealth::levelsIn),
                 nodes,
-                cluster.draining(),
                 replicas == null ? null : replicas.asOf(verdict),
-                cluster.clusterWarnings());
+                cluster);
     }
 
     /** During an upgrade, another node may be able to make the check. */
@@ -125,27 +126,16 @@ record ClusterHealth(
                 report.partitions());
     }
 
-    /** No node can know that this client is unable to reach one that the others can reach. */
-    private static List<HealthReport.Reason> unreachable(
-            List<NodeAnswer> nodes, HealthReport verdict) {
-        List<HealthReport.Reason> reasons = new ArrayList<>();
-        for (NodeAnswer node : nodes) {
-            Integer answeredBy = node.view() == null ? null : node.view().id();
-            if (!Objects.equals(answeredBy, node.id())
-                    && verdict.withCode(HealthCode.NODE_DOWN)
-                            .noneMatch(down -> down.node() == node.id())) {
-                String message =
-                        "Node %d at %s is not responding to this client%s. Check the node, and the network between the two."
-                                .formatted(
-                                        node.id(),
-                                        node.address(),
-                                        answeredBy == null
-                                                ? ""
-                                                : " (node " + answeredBy + " answers there)");
-                reasons.add(HealthReport.Reason.of(HealthCode.NODE_DOWN, node.id(), 1, message));
-            }
-        }
-        return reasons;
+    /** If no node can make the check, this client has to decide which ones are down. */
+    private static List<HealthReport.Reason> unreachable(List<NodeAnswer> nodes) {
+        return nodes.stream().filter(node -> node.view() == null).map(ClusterHealth::down).toList();
+    }
+
+    private static HealthReport.Reason down(NodeAnswer node) {
+        String message =
+                "Node %d at %s is not responding to this client. Check the node, and the network between the two."
+                        .formatted(node.id(), node.address());
+        return HealthReport.Reason.of(HealthCode.NODE_DOWN, node.id(), 1, message);
     }
 
     /** Whether the exit code is 0. A degraded cluster passes if all of its nodes work. */
@@ -153,8 +143,32 @@ record ClusterHealth(
         return verdict.problems().isEmpty();
     }
 
+    /** Whether a node has answered this client, or the node that made the check. */
+    boolean answers(NodeAnswer node) {
+        boolean wasChecked = verdict.withCode(HealthCode.NOT_SERVING).findAny().isEmpty();
+        boolean isDown =
+                verdict.withCode(HealthCode.NODE_DOWN).anyMatch(down -> down.node() == node.id());
+        return node.view() != null || (wasChecked && !isDown);
+    }
+
     long answering() {
-        return nodes.stream().filter(node -> node.view() != null).count();
+        return nodes.stream().filter(this::answers).count();
+    }
+
+    /** The verdict's notes, and one about the nodes that only the cluster can reach. */
+    List<String> notes() {
+        String hidden =
+                nodes.stream()
+                        .filter(node -> node.view() == null && answers(node))
+                        .map(node -> "node " + node.id() + " at " + node.address())
+                        .collect(Collectors.joining(", "));
+        var notes = new ArrayList<>(verdict.notes());
+        if (!hidden.isEmpty()) {
+            notes.add(
+                    "This client cannot reach %s. The verdict covers every node, but progress and warnings about disks and clocks may be missing."
+                            .formatted(hidden));
+        }
+        return notes;
     }
 
     String sentence() {
@@ -183,6 +197,7 @@ record ClusterHealth(
     }
 
     private String drained() {
+        List<Integer> draining = cluster.draining();
         if (draining.isEmpty()) {
             return "";
         }
@@ -211,7 +226,7 @@ record ClusterHealth(
     List<String> warnings() {
         Stream<String> ofNodes =
                 nodes.stream().filter(node -> node.view() != null).flatMap(NodeAnswer::warnings);
-        return Stream.concat(clusterWarnings.stream(), ofNodes).toList();
+        return Stream.concat(cluster.clusterWarnings().stream(), ofNodes).toList();
     }
 
     /** Only a leader knows that its followers lag, and only a node knows what it copies. */
@@ -232,8 +247,7 @@ record ClusterHealth(
 
     private static List<NodeAnswer> askNodes(ServerConnection connection, MetricsReport cluster) {
         Map<Integer, Future<MetricsReport>> asked = new LinkedHashMap<>();
-        cluster.nodes()
-                .forEach((id, node) -> asked.put(id, ask(connection, reachableAddress(node))));
+        cluster.nodes().keySet().forEach(id -> asked.put(id, ask(connection, cluster, id)));
         List<NodeAnswer> answers = new ArrayList<>();
         asked.forEach(
                 (id, view) ->
@@ -246,15 +260,20 @@ record ClusterHealth(
         return answers;
     }
 
-    /** What the node there says; null if it does not, or cannot be addressed. */
-    private static Future<MetricsReport> ask(ServerConnection connection, String address) {
+    /** What a node says; null if it is silent, or if its address leads to another node or none. */
+    private static Future<MetricsReport> ask(
+            ServerConnection connection, MetricsReport cluster, int id) {
+        if (id == cluster.id()) {
+            return Future.succeededFuture(cluster);
+        }
         WalrusClient client;
         try {
-            client = connection.clientOf(address);
+            client = connection.clientOf(reachableAddress(cluster.nodes().get(id)));
         } catch (IllegalArgumentException noAddress) {
             return Future.succeededFuture();
         }
         return client.metricsReport()
+                .map(view -> view.id() == id ? view : null)
                 .otherwise((MetricsReport) null)
                 .onComplete(done -> client.close());
     }

@@ -2,6 +2,8 @@ package io.walrus.cli.cluster;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ServerCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
@@ -10,11 +12,14 @@ import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ReportJson.OmitEmpty;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code walrus cluster health}. */
 @CommandLine.Command(
@@ -25,17 +30,41 @@ import picocli.CommandLine.Mixin;
             "",
             "The verdict is healthy, degraded or failing. The exit code is 1 if the cluster is failing,"
                     + " a node is down or cannot write, or a repair has stalled. It is 0 for a degraded"
-                    + " cluster in which every node works."
+                    + " cluster in which every node works. With --wait, it is 0 only if the wait has succeeded."
         })
 final class ClusterHealthCommand extends ServerCommand implements Callable<Integer> {
 
     @Mixin private FormatOption output;
 
+    @Option(
+            names = "--wait",
+            paramLabel = "TIME",
+            arity = "0..1",
+            fallbackValue = "10m",
+            converter = DurationConverter.class,
+            description =
+                    "Wait until it is safe to stop one node, and fail if that takes longer than TIME. Default: 10m.")
+    private @Nullable Duration waitMax;
+
     @Override
     public Integer call() {
-        ClusterHealth health = ClusterHealth.ask(connect());
+        ServerConnection connection = connect();
+        if (waitMax == null) {
+            ClusterHealth health = ClusterHealth.ask(connection);
+            print(health);
+            return health.passes() ? ExitCode.OK : ExitCode.REFUSED;
+        }
+        new HealthWait(
+                        () -> ClusterHealth.ask(connection),
+                        System::nanoTime,
+                        connection::pause,
+                        root()::note)
+                .run(waitMax, this::print);
+        return ExitCode.OK;
+    }
+
+    private void print(ClusterHealth health) {
         root().writeLine(output.format() == OutputFormat.JSON ? json(health) : table(health));
-        return health.passes() ? ExitCode.OK : ExitCode.REFUSED;
     }
 
     private static String table(ClusterHealth health) {
@@ -53,23 +82,24 @@ final class ClusterHealthCommand extends ServerCommand implements Callable<Integ
             table.row(
                     node.id(),
                     node.address(),
-                    view == null ? "no" : "yes",
+                    health.answers(node) ? "yes" : "no",
                     view == null ? null : ClusterCommand.roleOf(view, node.id(), view.state()),
                     view == null ? null : view.currentLeader(),
                     view == null ? null : view.currentTerm(),
                     view == null ? null : view.lastApplied().index());
         }
-        String findings = findings(health.verdict());
+        String findings = findings(health);
         return table.text()
                 + (findings.isEmpty() ? "\n" : "\n\n" + findings + "\n")
                 + health.sentence();
     }
 
-    private static String findings(HealthReport verdict) {
+    private static String findings(ClusterHealth health) {
+        HealthReport verdict = health.verdict();
         var text = new StringBuilder();
         verdict.reasons()
                 .forEach(reason -> text.append(reason.code() + ": " + reason.message() + "\n"));
-        verdict.notes().forEach(note -> text.append("Note: " + note + "\n"));
+        health.notes().forEach(note -> text.append("Note: " + note + "\n"));
         if (!verdict.partlyChecked().isEmpty()) {
             text.append(
                     "Note: nodes %s run an earlier release, which does not report a failed log, damage or the state of groups.\n"
@@ -112,14 +142,14 @@ final class ClusterHealthCommand extends ServerCommand implements Callable<Integ
                         health.nodes().size(),
                         health.answering(),
                         verdict.topics(),
-                        health.draining(),
+                        health.cluster().draining(),
                         verdict.problems(),
                         verdict.reasons(),
                         Optional.of(verdict.partitions())
                                 .filter(count -> count != verdict.topics()),
                         verdict.partlyChecked(),
                         health.levels(),
-                        verdict.notes(),
+                        health.notes(),
                         health.warnings(),
                         Optional.of(health.balance()).filter(ClusterBalance::hasWork),
                         Optional.ofNullable(health.replicas()).map(ReplicaView::tooFew));

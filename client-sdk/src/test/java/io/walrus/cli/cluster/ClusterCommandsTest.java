@@ -270,6 +270,24 @@ class ClusterCommandsTest extends CliAtServer {
     }
 
     @Test
+    void nodeThatOnlyThisClientCannotReachDoesNotChangeTheVerdict() {
+        // Behind a tunnel, an advertised address may be useless or lead to another node.
+        useServer(
+                request ->
+                        request instanceof Command.Health
+                                ? new Reply.Json("{\"verdict\":\"healthy\"}")
+                                : metrics(1, 2, "nowhere:port", server.address()));
+
+        CliRun run = run("cluster", "health");
+
+        assertThat(run.out())
+                .contains(
+                        "Note: This client cannot reach node 2 at", "Healthy: 2 of 2 nodes answer")
+                .containsOnlyOnce("Follower");
+        assertThat(run.exitCode()).isZero();
+    }
+
+    @Test
     void healthAsksAnUpgradedNodeAndPassesIfEveryNodeWorks() {
         ScriptedServer second =
                 other(
