@@ -1,6 +1,7 @@
 package io.walrus.client;
 
 import io.walrus.internal.BatchCodec;
+import io.walrus.internal.NativeLibraries;
 import java.util.Locale;
 
 /**
@@ -32,8 +33,11 @@ public enum Compression {
     Compression requireLibrary() {
         if (this != NONE && !codec().canCompress()) {
             throw new IllegalArgumentException(
-                    "%s compression needs %s, which is missing or cannot be loaded; add it to the class path, or use gzip"
-                            .formatted(name().toLowerCase(Locale.ROOT), codec().artifact()));
+                    "%s compression needs %s, which is missing or cannot be loaded; add it to the class path and %s, or use gzip"
+                            .formatted(
+                                    name().toLowerCase(Locale.ROOT),
+                                    codec().artifact(),
+                                    NativeLibraries.ADVICE));
         }
         return this;
     }

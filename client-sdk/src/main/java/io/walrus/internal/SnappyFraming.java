@@ -5,10 +5,13 @@ import static io.walrus.internal.Framing.startOf;
 import static io.walrus.internal.Framing.take;
 
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import org.apache.commons.compress.compressors.snappy.SnappyCompressorInputStream;
+import org.apache.commons.compress.compressors.snappy.SnappyCompressorOutputStream;
 import org.xerial.snappy.Snappy;
 
 /**
@@ -24,13 +27,15 @@ record SnappyFraming(boolean prefersNative) implements Framing {
             ByteBuffer.wrap(HexFormat.of().parseHex("82534e41505059000000000100000001"));
 
     private static final int BLOCK_BYTES = 64 << 10;
+    private static final boolean HAS_LIBRARY = Framing.hasClass("org.xerial.snappy.Snappy");
     private static final boolean HAS_FALLBACK =
             Framing.hasClass(
                     "org.apache.commons.compress.compressors.snappy.SnappyCompressorInputStream");
 
     @Override
     public boolean canCompress() {
-        return Native.IS_USABLE;
+        // The fallback is slow, so it only replaces a library that cannot load its native code.
+        return Native.IS_USABLE || (HAS_LIBRARY && HAS_FALLBACK);
     }
 
     @Override
@@ -40,6 +45,9 @@ record SnappyFraming(boolean prefersNative) implements Framing {
 
     @Override
     public ByteBuffer compress(ByteBuffer plain) throws IOException {
+        if (!Native.IS_USABLE) {
+            return Fallback.compress(plain);
+        }
         int blockBytesMax =
                 Integer.BYTES
                         + Snappy.maxCompressedLength(Math.min(BLOCK_BYTES, plain.remaining()));
@@ -94,8 +102,10 @@ record SnappyFraming(boolean prefersNative) implements Framing {
     }
 
     /** Loads the native code when it is first needed. */
-    private static final class Native {
-        static final boolean IS_USABLE = Framing.hasClass("org.xerial.snappy.Snappy") && loads();
+    static final class Native {
+        static final boolean IS_USABLE = HAS_LIBRARY && NativeLibraries.mayLoadSnappy() && loads();
+
+        private Native() {}
 
         private static boolean loads() {
             try {
@@ -111,6 +121,21 @@ record SnappyFraming(boolean prefersNative) implements Framing {
 
     /** A class of its own, so that the outer one loads without Commons Compress. */
     private static final class Fallback {
+        static ByteBuffer compress(ByteBuffer plain) throws IOException {
+            var all = new ByteArrayOutputStream();
+            all.write(HEADER.array());
+            while (plain.hasRemaining()) {
+                ByteBuffer block = take(plain, Math.min(BLOCK_BYTES, plain.remaining()));
+                var packed = new ByteArrayOutputStream();
+                try (var out = new SnappyCompressorOutputStream(packed, block.limit())) {
+                    out.write(block.array(), startOf(block), block.limit());
+                }
+                new DataOutputStream(all).writeInt(packed.size());
+                packed.writeTo(all);
+            }
+            return ByteBuffer.wrap(all.toByteArray());
+        }
+
         static void decompress(ByteBuffer block, byte[] to, int at, int length) throws IOException {
             var bytes = new ByteArrayInputStream(block.array(), startOf(block), block.limit());
             Framing.readExactly(new SnappyCompressorInputStream(bytes, length), to, at, length);

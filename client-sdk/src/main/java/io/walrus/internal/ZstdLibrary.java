@@ -18,9 +18,7 @@ public final class ZstdLibrary {
 
     /** What to do if the library is not usable. */
     public static final String ADVICE =
-            "add "
-                    + ARTIFACT
-                    + " to the class path, and check that java.io.tmpdir is writable and allows executable files";
+            "add " + ARTIFACT + " to the class path, and " + NativeLibraries.ADVICE;
 
     /** On blocks of JSON, level 3 saves almost no space and takes a quarter longer. */
     private static final int LEVEL = 1;

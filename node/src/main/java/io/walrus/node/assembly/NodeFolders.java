@@ -2,6 +2,7 @@ package io.walrus.node.assembly;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.walrus.internal.NativeLibraries;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.node.NodeOptions;
@@ -26,11 +27,20 @@ final class NodeFolders {
         return directory.metadata();
     }
 
+    /** Runs before anything loads a codec. */
+    Future<?> prepareLibraries() {
+        return vertx.executeBlocking(
+                () -> {
+                    StartProblems.checkDataDirText(options);
+                    NativeLibraries.fallBackTo(options.directory());
+                    return true;
+                });
+    }
+
     /** Opening the log changes it, so a later format or a wrong folder is refused before that. */
     Future<?> check() {
         return vertx.executeBlocking(
                 () -> {
-                    StartProblems.checkDataDirText(options);
                     RaftMetadata.checkFormats(metadata());
                     return directory.check(options.nodeId(), !options.join().isEmpty());
                 });

@@ -144,7 +144,8 @@ public final class NodeWiring {
     public Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
         outOfMemory.start();
         return security.start(vertx)
-                .compose(read -> kafka.load())
+                .compose(read -> folders.prepareLibraries())
+                .compose(prepared -> kafka.load())
                 .compose(loaded -> checkProtobuf())
                 .compose(usable -> folders.check())
                 .compose(matching -> openStorage())

@@ -2,6 +2,7 @@ package io.walrus.node.command;
 
 import io.vertx.core.Vertx;
 import io.walrus.cli.WalrusCommandLine;
+import io.walrus.internal.NativeLibraries;
 import io.walrus.metadata.raft.ClusterReplacedException;
 import io.walrus.metadata.raft.CopiedDirectoryException;
 import io.walrus.metadata.raft.NodeRemovedException;
@@ -152,15 +153,23 @@ class NodeCommand implements Callable<Integer> {
         Duration warmUpMax = settings.warmUpMax();
         Duration pollMax = settings.pollMax();
         long startedNanos = System.nanoTime();
-        // Both load many classes, so they run side by side.
-        var creating = CompletableFuture.supplyAsync(() -> ProcessVertx.create(pollMax));
+        // Both load many classes, so they run side by side, unless epoll needs the data directory.
+        var mayLoadEpoll = new CompletableFuture<Boolean>();
+        var creating = mayLoadEpoll.thenApplyAsync(may -> ProcessVertx.create(pollMax));
+        if (NativeLibraries.hasDirectory()) {
+            mayLoadEpoll.complete(true);
+        }
         NodeOptions options;
         try {
             options = options();
+            NativeLibraries.fallBackTo(options.directory());
         } catch (IOException | RuntimeException badOption) {
-            creating.join().close().await();
+            if (mayLoadEpoll.isDone()) {
+                creating.join().close().await();
+            }
             throw badOption;
         }
+        mayLoadEpoll.complete(true);
         // The node logs these warnings itself.
         if (!canStart(options, warning -> {})) {
             creating.join().close().await();

@@ -1,5 +1,6 @@
 package io.walrus.node.command.doctor;
 
+import io.walrus.internal.NativeLibraries;
 import io.walrus.internal.ZstdLibrary;
 import io.walrus.text.HostPort;
 import java.io.IOException;
@@ -53,6 +54,7 @@ public final class DoctorReport {
     /** Checks the disk of a data directory, with write tests of the given length. */
     public void checkDisk(Path dataDir, int millis, LongSupplier nanoClock) throws IOException {
         Path existing = DiskCheck.existing(dataDir);
+        NativeLibraries.fallBackTo(existing);
         findings.addAll(DiskCheck.check(existing));
         findings.add(StorageCheck.check());
         findings.add(StorageCheck.zstd(ZstdLibrary.isUsable()));

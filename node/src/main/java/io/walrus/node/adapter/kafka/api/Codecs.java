@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.api;
 
+import io.walrus.internal.NativeLibraries;
 import io.walrus.internal.ZstdLibrary;
 import java.util.List;
 import java.util.Optional;
@@ -51,14 +52,15 @@ public final class Codecs {
             return Optional.empty();
         }
         return Optional.of(
-                "this node refuses Kafka batches that are compressed with %s; to accept them, add %s to its class path"
+                "this node refuses Kafka batches that are compressed with %s; to accept them, add %s to its class path, and %s"
                         .formatted(
                                 missing.stream()
                                         .map(library -> library.type().name)
                                         .collect(Collectors.joining(", ")),
                                 missing.stream()
                                         .map(Library::artifact)
-                                        .collect(Collectors.joining(", "))));
+                                        .collect(Collectors.joining(", ")),
+                                NativeLibraries.ADVICE));
     }
 
     private static boolean exists(String className) {

@@ -1,6 +1,7 @@
 package io.walrus.node.adapter.kafka.data;
 
 import io.walrus.internal.BatchCodec;
+import io.walrus.internal.NativeLibraries;
 import io.walrus.node.adapter.kafka.api.Codecs;
 import java.io.IOException;
 import java.io.InputStream;
@@ -128,6 +129,11 @@ final class Decompression {
     }
 
     private ByteBuffer readStream(DefaultRecordBatch batch, byte[] bytes, Size size) {
+        if (batch.compressionType() == CompressionType.SNAPPY && !NativeLibraries.hasSnappy()) {
+            throw new UnsupportedCompressionTypeException(
+                    "this batch is damaged or needs the native code of snappy-java, which the node cannot load; "
+                            + NativeLibraries.ADVICE);
+        }
         try (InputStream in = batch.recordInputStream(codecBuffers)) {
             int length = in.readNBytes(bytes, 0, size.bytes);
             if (in.read() >= 0) {
