@@ -8,6 +8,8 @@ public sealed interface KafkaCommand extends Command.OnRecords
         permits KafkaCommand.KafkaGroup,
                 KafkaCommand.KafkaReaders,
                 KafkaCommand.KafkaConfigs,
+                KafkaCommand.KafkaOffsets,
+                KafkaCommand.KafkaStore,
                 RecordCommand.Commits,
                 RecordCommand.KafkaGroups {
 
@@ -33,6 +35,32 @@ public sealed interface KafkaCommand extends Command.OnRecords
      */
     record KafkaReaders(String topic) implements KafkaCommand {
         public KafkaReaders {
+            TopicName.check(topic);
+        }
+    }
+
+    /**
+     * Changes the committed offsets of one Kafka consumer group in a topic, all at once.
+     *
+     * <p>The payload is a JSON object with the {@code group}, the {@code topic_id}, the {@code
+     * offsets} as {@code [partition, offset, metadata]}, and an {@code action}. {@code MOVE} and
+     * {@code DELETE} fail with {@code BAD_REQUEST} while the group has members, or an open
+     * transaction can change the offsets. {@code RESTORE} applies only to a topic of an unfinished
+     * restore.
+     */
+    record KafkaOffsets(String topic, Buffer change) implements KafkaCommand {
+        public KafkaOffsets {
+            TopicName.check(topic);
+        }
+    }
+
+    /**
+     * Passes a {@link KafkaOffsets} request to the group's coordinator. Only nodes may send it.
+     *
+     * @param topic the group's partition of the internal offsets topic
+     */
+    record KafkaStore(String topic, KafkaOffsets offsets) implements KafkaCommand {
+        public KafkaStore {
             TopicName.check(topic);
         }
     }

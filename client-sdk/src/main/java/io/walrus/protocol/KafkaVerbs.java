@@ -62,5 +62,32 @@ final class KafkaVerbs {
                     in -> new KafkaCommand.KafkaConfigs(in.name(), in.entries()),
                     (configs, out) -> out.entries(configs.entries()));
 
+    static final VerbRow<KafkaCommand.KafkaOffsets> KOFFSETS =
+            new VerbRow<>(
+                    KafkaCommand.KafkaOffsets.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    Access.ADMIN,
+                    ReplyForm.OK,
+                    "KOFFSETS <topic> <payload>",
+                    KafkaVerbs::readOffsets,
+                    (offsets, out) -> out.payload(offsets.change()));
+
+    static final VerbRow<KafkaCommand.KafkaStore> KSTORE =
+            new VerbRow<>(
+                    KafkaCommand.KafkaStore.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    Access.NODES,
+                    ReplyForm.OK,
+                    "KSTORE <topic> <name> <payload>",
+                    in -> new KafkaCommand.KafkaStore(in.name(), readOffsets(in)),
+                    (store, out) ->
+                            out.word(store.offsets().topic()).payload(store.offsets().change()));
+
     private KafkaVerbs() {}
+
+    private static KafkaCommand.KafkaOffsets readOffsets(Arguments in) {
+        return new KafkaCommand.KafkaOffsets(in.name(), in.payload());
+    }
 }

@@ -532,7 +532,9 @@ public enum Verb {
             in -> new Command.Scrub(in.either("start", "status")),
             (scrub, out) -> out.word(scrub.starts() ? "start" : "status")),
     LEADER(OffsetVerbs.LEADER),
-    APPENDIF(RecordVerbs.APPENDIF);
+    APPENDIF(RecordVerbs.APPENDIF),
+    KOFFSETS(KafkaVerbs.KOFFSETS),
+    KSTORE(KafkaVerbs.KSTORE);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

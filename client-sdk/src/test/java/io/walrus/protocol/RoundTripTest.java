@@ -309,6 +309,12 @@ class RoundTripTest {
                                         new GenerationCommand.Read(name, number, 4, from, 100, 1)),
                 topic.map(
                         name -> new KafkaCommand.KafkaConfigs(name, List.of(Buffer.buffer("{}")))),
+                topic.map(name -> new KafkaCommand.KafkaOffsets(name, Buffer.buffer("{}"))),
+                topic.map(
+                        name ->
+                                new KafkaCommand.KafkaStore(
+                                        name,
+                                        new KafkaCommand.KafkaOffsets("t", Buffer.buffer("{}")))),
                 Combinators.combine(topic, small)
                         .as(
                                 (name, n) ->

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
             "",
             "The cluster may have any number of nodes. The backup is verified before anything changes, and its topics appear together at the end. If the restore is interrupted, run the same command again to resume it.",
             "",
-            "With --topic, the cluster stays in use, and no existing topic is changed. Such a topic has its entries, settings, cursors and groups. The committed offsets of Kafka groups are not restored, and earlier dead letters cannot be redriven.",
+            "With --topic, the cluster stays in use, and no existing topic is changed. Such a topic has its entries, settings, cursors and groups, and the committed offsets of its Kafka groups. Earlier dead letters cannot be redriven.",
             "",
             "A token needs the admin right on all topics."
         })
@@ -150,11 +150,9 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
                                     restored.number(),
                                     restored.time(),
                                     restored.summary()));
-            root.note(
-                    "The committed offsets of Kafka groups were not restored"
-                            + (restored.partitions().stream().anyMatch(Part::isInternal)
-                                    ? ", and dead letters from before the restore cannot be redriven."
-                                    : "."));
+            if (restored.partitions().stream().anyMatch(Part::isInternal)) {
+                root.note("Dead letters from before the restore cannot be redriven.");
+            }
         }
         CreateBackupCommand.warnOfLostSegments(root, restored);
     }

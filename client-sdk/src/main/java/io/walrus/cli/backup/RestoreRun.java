@@ -103,6 +103,9 @@ final class RestoreRun {
         try {
             loadAll(parts);
             calls.forEach(parts, this::stage);
+            if (!topics.isWholeCluster()) {
+                restoreKafkaOffsets(snapshot, selected.partitions(), parts);
+            }
             finish(parts);
         } catch (CliFailure failure) {
             throw new CliFailure(
@@ -398,6 +401,15 @@ final class RestoreRun {
             parts += rest.get(count).parts();
         }
         return count;
+    }
+
+    private void restoreKafkaOffsets(
+            BackupManifest snapshot, List<Part> selected, List<Part> renamed) throws IOException {
+        var byOldId = new LinkedHashMap<Long, Part>();
+        for (int at = 0; at < selected.size(); at++) {
+            byOldId.put(selected.get(at).id(), renamed.get(at));
+        }
+        new KafkaOffsetsRestore(calls, limit, store, streams, byOldId).run(snapshot);
     }
 
     /** A repeated request is refused if the first one succeeded, so the cluster's state decides. */

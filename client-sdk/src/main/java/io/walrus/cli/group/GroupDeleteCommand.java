@@ -9,10 +9,16 @@ import picocli.CommandLine.Option;
 /** {@code walrus group delete TOPIC GROUP}. */
 @CommandLine.Command(
         name = "delete",
-        description = "Delete a group and its progress. The topic and the dead letters are kept.")
+        description = "Delete a group and its progress. The topic and the dead letters are kept.",
+        footer = {
+            "",
+            "A Kafka consumer group must have no members, and keeps its offsets in other topics."
+        })
 final class GroupDeleteCommand extends ServerCommand implements Runnable {
 
     @Mixin private GroupName group;
+
+    @Mixin private KafkaOption kafka;
 
     @Option(
             names = "--yes",
@@ -21,11 +27,16 @@ final class GroupDeleteCommand extends ServerCommand implements Runnable {
 
     @Override
     public void run() {
-        group.check(commandLine());
+        group.checkTopic(commandLine());
         if (!isMeant) {
             throw usageError("this permanently deletes " + group + "; add --yes to confirm");
         }
         ServerConnection connection = connect();
+        kafka.find(commandLine(), connection, group)
+                .ifPresentOrElse(found -> found.delete(root()), () -> deleteWorkQueue(connection));
+    }
+
+    private void deleteWorkQueue(ServerConnection connection) {
         ServerConnection.await(group.in(connection).delete());
         root().note("OK");
     }

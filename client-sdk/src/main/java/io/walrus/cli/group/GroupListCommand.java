@@ -119,7 +119,7 @@ final class GroupListCommand extends ServerCommand implements Runnable {
         return KafkaGroups.of(connection, partitions, root()::note);
     }
 
-    private static String table(JsonArray replies, boolean showsTopic) {
+    static String table(JsonArray replies, boolean showsTopic) {
         List<GroupReport> groups =
                 replies.stream()
                         .map(json -> ReportJson.read((JsonObject) json, GroupReport.class))

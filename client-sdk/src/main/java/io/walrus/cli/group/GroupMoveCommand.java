@@ -22,10 +22,14 @@ import picocli.CommandLine.Parameters;
         description = "Move a group to an offset or a time, to replay or skip entries.",
         footer = {
             "",
-            "Entries before that position count as done, even if a worker has not finished them. All later entries are delivered as if they were new. Workers may keep running."
+            "Entries before that position count as done, even if a worker has not finished them. All later entries are delivered as if they were new. Workers may keep running.",
+            "",
+            "A Kafka consumer group can be moved only while it has no members."
         })
 final class GroupMoveCommand extends ServerCommand implements Runnable {
     @Mixin private GroupName group;
+
+    @Mixin private KafkaOption kafka;
 
     @Parameters(
             index = "2",
@@ -52,7 +56,7 @@ final class GroupMoveCommand extends ServerCommand implements Runnable {
     @Override
     public void run() {
         CommandLine command = commandLine();
-        group.check(command);
+        group.checkTopic(command);
         PlaceParser place = PlaceParser.parseUnambiguous(command, "POSITION", text);
         if (!isConfirmed && !isTrial) {
             throw usageError(
@@ -60,6 +64,13 @@ final class GroupMoveCommand extends ServerCommand implements Runnable {
                             .formatted(group));
         }
         ServerConnection connection = connect();
+        kafka.find(command, connection, group)
+                .ifPresentOrElse(
+                        found -> found.move(root(), place, isTrial),
+                        () -> moveWorkQueue(connection, place));
+    }
+
+    private void moveWorkQueue(ServerConnection connection, PlaceParser place) {
         for (Step step : plan(connection, place)) {
             String what =
                     "group %s of %s from %s to %s"

@@ -32,9 +32,14 @@ final class GroupName {
         return this;
     }
 
+    /** Leaves out the name, because a Kafka group can have any. */
+    void checkTopic(CommandLine command) {
+        topic = WalrusCommand.topicOrPartition(command, topic);
+    }
+
     /** Checks both before anything is sent. */
     GroupName check(CommandLine command) {
-        topic = WalrusCommand.topicOrPartition(command, topic);
+        checkTopic(command);
         try {
             new GroupCommand.State(topic, name);
         } catch (IllegalArgumentException illegal) {

@@ -17,7 +17,7 @@ final class GroupRedriveCommand extends ServerCommand implements Runnable {
     public void run() {
         group.check(commandLine());
         ServerConnection connection = connect();
-        long count = ServerConnection.await(group.in(connection).redrive());
+        long count = KafkaOption.awaitWorkQueue(connection, group, group.in(connection).redrive());
         root().note("OK " + count + (count == 1 ? " entry" : " entries"));
     }
 }

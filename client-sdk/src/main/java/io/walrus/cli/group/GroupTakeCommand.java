@@ -62,7 +62,9 @@ final class GroupTakeCommand extends ServerCommand implements Runnable {
         List<TakenEntry> taken;
         try {
             taken =
-                    ServerConnection.await(
+                    KafkaOption.awaitWorkQueue(
+                            connection,
+                            group,
                             workers.take(
                                     new TakeOptions()
                                             .setEntriesMax(count)

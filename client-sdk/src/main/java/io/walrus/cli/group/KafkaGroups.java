@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
 
     /** The refusals that only mean that there are no Kafka groups to show. */
-    private static final Set<ErrorCode> NOT_OFFERED =
+    static final Set<ErrorCode> NOT_OFFERED =
             Set.of(ErrorCode.NO_COMMAND, ErrorCode.UNSUPPORTED, ErrorCode.FORBIDDEN);
 
     /** A partition's STATE, and its offsets. */

@@ -151,7 +151,11 @@ class GroupCommandsTest extends CliAtServer {
 
     @Test
     void deleteWantsAYesAndAWrongNameIsAUsageError() {
-        useServerWithoutPreviews(request -> Reply.ok());
+        useServerWithoutPreviews(
+                request ->
+                        request instanceof GroupCommand.Names
+                                ? new Reply.Json("[\"g\"]")
+                                : Reply.ok());
 
         assertThat(run("group", "delete", "t", "g").err()).contains("--yes");
         assertThat(run("group", "delete", "t", "g", "--yes").exitCode()).isZero();

@@ -81,6 +81,17 @@ class ReleasedNodesTest {
         }
     }
 
+    @Test
+    void singleTopicOfAnOldBackupGetsItsKafkaOffsets() throws Exception {
+        unpack("0abdb27/backup");
+        try (FixedCluster started = FixedCluster.embed(dir, 1, RecordTopics::nodeFlags)) {
+            members = started;
+            members.run("restore", dir.resolve("backup").toString(), "--topic=orders", "--as=copy");
+            assertThat(ask("COMMITS copy@0")).contains("\"shipping\":6");
+            assertThat(ask("COMMITS copy@2")).contains("\"shipping\":8");
+        }
+    }
+
     private void findEverythingAndContinue(String name) throws Exception {
         commit = name.substring(0, name.indexOf('/'));
         AcknowledgedEntries promised = promisedBy(name);

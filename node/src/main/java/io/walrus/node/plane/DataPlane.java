@@ -1,12 +1,12 @@
 package io.walrus.node.plane;
 
 import io.walrus.client.OffsetRange;
+import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.append.AppendListener;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
-import io.walrus.node.operation.kafkagroup.StateRecord;
 import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
@@ -141,7 +141,7 @@ public interface DataPlane {
 
     /** Applies any changes to the configs of a Kafka group, and returns the result. */
     CompletionStage<KafkaGroupSettings> kafkaGroupConfigs(
-            StoredTopic offsetsPartition, String group, List<StateRecord.Config> changes);
+            StoredTopic offsetsPartition, String group, List<KafkaGroupRecord.Config> changes);
 
     /** Lists the Kafka groups in one partition of the offsets topic that have configs. */
     CompletionStage<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition);

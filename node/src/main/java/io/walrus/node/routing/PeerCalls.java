@@ -3,6 +3,7 @@ package io.walrus.node.routing;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.OffsetRange;
+import io.walrus.internal.OffsetsChange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
@@ -203,5 +204,10 @@ public final class PeerCalls {
                         offset,
                         releases),
                 OPTIONAL_PLACE);
+    }
+
+    public static PeerCall<Void> storeKafkaOffsets(String topic, OffsetsChange change) {
+        return new PeerCall<>(
+                new KafkaCommand.KafkaStore(topic, change.request()), ReplyCodecs.DONE);
     }
 }

@@ -8,6 +8,7 @@ import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -76,6 +77,7 @@ public final class SessionlessRequests {
                 && !(command instanceof Command.Register)
                 && !(command instanceof RecordCommand.WaitAny)
                 && !(command instanceof LossCommand)
+                && !(command instanceof KafkaCommand.KafkaOffsets)
                 && !(command.unpinned() instanceof BackupCommand)) {
             node.handlers().ask(onTopic, isPeer, () -> true, answer);
         } else {

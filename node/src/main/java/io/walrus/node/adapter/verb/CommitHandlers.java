@@ -3,15 +3,18 @@ package io.walrus.node.adapter.verb;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
+import io.walrus.internal.OffsetsChange;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.operation.routed.RoutedKafkaGroups;
 import io.walrus.node.plane.KafkaGroupCodecs;
+import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Call;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +46,28 @@ public final class CommitHandlers implements VerbTable.Feature {
                 KafkaGroupCodecs.MEMBERS,
                 (own, it, call) -> groups.group(own, it.group(), call));
         verbs.routed(KafkaCommand.KafkaConfigs.class, KafkaGroupCodecs.CONFIGS, this::configs);
+        // The router would refuse a topic that is still being restored.
+        verbs.unrouted(
+                KafkaCommand.KafkaOffsets.class,
+                (it, isPeer) -> groups.change(decode(it)).thenApply(done -> Reply.ok()));
+        verbs.routed(KafkaCommand.KafkaStore.class, ReplyCodecs.DONE, this::store);
+    }
+
+    private void store(TopicMetadata own, KafkaCommand.KafkaStore request, Call<Void> call) {
+        try {
+            groups.store(own, decode(request.offsets()), call);
+        } catch (RefusedException malformed) {
+            call.refuse(malformed);
+        }
+    }
+
+    private static OffsetsChange decode(KafkaCommand.KafkaOffsets request) {
+        try {
+            return OffsetsChange.of(request);
+        } catch (IllegalArgumentException malformed) {
+            throw new RefusedException(
+                    ErrorCode.BAD_REQUEST, String.valueOf(malformed.getMessage()));
+        }
     }
 
     private void configs(

@@ -365,7 +365,12 @@ public final class DataPlaneWiring {
                         sizes,
                         new RoutedRemovals(router, metadata, changes, retention, offsets),
                         new RoutedGroups(metadata, changes, groups, bounds, router.lookup()),
-                        new RoutedKafkaGroups(metadata, committedOffsets));
+                        new RoutedKafkaGroups(
+                                metadata,
+                                committedOffsets,
+                                router,
+                                dataPlane,
+                                store.clock()::latestMillis));
         NamedCursors named = operations.named();
         this.waits = new WaitHandlers(metadata, longPolls, watches);
         var table = new VerbTable();

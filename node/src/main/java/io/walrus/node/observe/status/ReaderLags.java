@@ -1,11 +1,11 @@
 package io.walrus.node.observe.status;
 
 import io.walrus.client.OffsetRange;
+import io.walrus.internal.CommittedOffset;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
-import io.walrus.node.operation.kafkagroup.CommittedOffset;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.storage.format.StoredTopic;
@@ -127,7 +127,7 @@ public final class ReaderLags {
                                                 .openSegment()
                                                 .filter(open -> open.leaderNode() == self)
                                                 .isPresent())
-                        // Partitions that nobody reads must not use up the limit.
+                        // Partitions without readers must not use up the limit.
                         .sorted(
                                 Comparator.comparing(
                                         one -> !includesUnused && !hasKnownCursor(one)))

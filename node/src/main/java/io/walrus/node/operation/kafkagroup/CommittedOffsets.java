@@ -2,6 +2,7 @@ package io.walrus.node.operation.kafkagroup;
 
 import static io.walrus.node.operation.coordinator.CoordinatorTopic.KAFKA_OFFSETS;
 
+import io.walrus.internal.CommittedOffset;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.OffsetsTopic;
@@ -40,6 +41,7 @@ public final class CommittedOffsets implements Participants.Kind {
     private final StoredOffsets.KafkaPorts ports;
     private final Terms<StoredOffsets> terms;
     private final KafkaGroupReports reports;
+    private final OffsetsEditor editor;
     private final Participants participants;
 
     public CommittedOffsets(
@@ -55,6 +57,7 @@ public final class CommittedOffsets implements Participants.Kind {
         // The Kafka listener limits each partition, because it also holds the members.
         this.terms = runtime.newTerms(LIMITS, StateMemory.unlimited());
         this.reports = new KafkaGroupReports(metadata::view);
+        this.editor = new OffsetsEditor(metadata, ports);
         for (int index = 0; index < CoordinatorTopic.PARTITIONS; index++) {
             terms.keepLoaded(KAFKA_OFFSETS.nameOf(index), new Machine(index, ports, participants));
         }
@@ -133,6 +136,10 @@ public final class CommittedOffsets implements Participants.Kind {
         return reports;
     }
 
+    public OffsetsEditor editor() {
+        return editor;
+    }
+
     /** Describes the groups in one partition of the offsets topic. Fails like {@link #stored}. */
     public CompletionStage<List<KafkaGroup>> groupsIn(int index) {
         return stored(index).thenCompose(reports::of);
@@ -151,7 +158,7 @@ public final class CommittedOffsets implements Participants.Kind {
 
     private List<CommittedOffset> withoutDeleted(List<CommittedOffset> offsets) {
         ClusterMetadata view = metadata.view();
-        return offsets.stream().filter(offset -> !offset.isDeletedIn(view)).toList();
+        return offsets.stream().filter(offset -> !OffsetsState.isDeleted(offset, view)).toList();
     }
 
     private Stream<StoredOffsets> loaded() {
@@ -181,7 +188,7 @@ public final class CommittedOffsets implements Participants.Kind {
 
         @Override
         public Replay<OffsetsState> newReplay() {
-            return new StateFormat.Replay();
+            return new OffsetsState.Replay();
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.walrus.node.operation.kafkagroup;
 
+import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.operation.upgrade.Upgrades;
@@ -31,7 +32,7 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
     /** New values for some configs of a group. A null value deletes its config. */
     public record Change(String group, Map<String, @Nullable String> values) {
 
-        public static Change of(String group, List<StateRecord.Config> configs) {
+        public static Change of(String group, List<KafkaGroupRecord.Config> configs) {
             var values = new LinkedHashMap<String, @Nullable String>();
             configs.forEach(config -> values.put(config.name(), config.value()));
             return new Change(group, values);
@@ -67,19 +68,20 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
                                         state.configsOf(group), List.copyOf(topics)));
     }
 
-    private static List<StateRecord> changesIn(
+    private static List<KafkaGroupRecord> changesIn(
             Map<String, @Nullable String> values, String group, OffsetsState state) {
         Map<String, String> stored = state.configsOf(group);
         return values.keySet().stream()
                 .filter(name -> !Objects.equals(values.get(name), stored.get(name)))
-                .<StateRecord>map(name -> new StateRecord.Config(group, name, values.get(name)))
+                .<KafkaGroupRecord>map(
+                        name -> new KafkaGroupRecord.Config(group, name, values.get(name)))
                 .toList();
     }
 
     /** A coordinator of 0.2.0 would drop the configs, so the level keeps such nodes out. */
     private static CompletionStage<Void> store(
             String group,
-            List<StateRecord> changes,
+            List<KafkaGroupRecord> changes,
             StoredOffsets stored,
             MetadataService metadata) {
         if (changes.isEmpty()) {

@@ -1,7 +1,13 @@
 package io.walrus.node.operation.kafkagroup;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.CommittedOffset;
+import io.walrus.internal.KafkaGroupFormat;
+import io.walrus.internal.KafkaGroupRecord;
+import io.walrus.internal.PendingOffsets;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.node.operation.coordinator.StateMachine;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.Partition;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -26,9 +32,32 @@ public final class OffsetsState {
 
     private static final class Group {
         /** In the order of their last change, as in a log that Kafka has compacted. */
-        final Map<Buffer, StateRecord.Membership> membership = new LinkedHashMap<>();
+        final Map<Buffer, KafkaGroupRecord.Membership> membership = new LinkedHashMap<>();
 
         final Map<String, Map<Integer, CommittedOffset>> offsetsByTopic = new LinkedHashMap<>();
+    }
+
+    /** Rebuilds the state from the entries of one segment, ignoring an unfinished last change. */
+    static final class Replay implements StateMachine.Replay<OffsetsState> {
+        private final KafkaGroupFormat.Reader reader = new KafkaGroupFormat.Reader();
+        private @Nullable OffsetsState state;
+
+        @Override
+        public void add(Buffer entry) {
+            reader.add(entry).ifPresent(this::apply);
+        }
+
+        private void apply(List<KafkaGroupRecord> change) {
+            if (state == null) {
+                state = new OffsetsState();
+            }
+            state.apply(change);
+        }
+
+        @Override
+        public Optional<OffsetsState> state() {
+            return Optional.ofNullable(state);
+        }
     }
 
     private final Map<String, Group> groups = new LinkedHashMap<>();
@@ -36,33 +65,33 @@ public final class OffsetsState {
     /** Apart from the groups, because a config neither creates a group nor ends with it. */
     private final Map<String, Map<String, String>> configsByGroup = new LinkedHashMap<>();
 
-    private final PendingOffsets pending = new PendingOffsets();
+    private final PendingOffsets pending = new PendingOffsets(OffsetsState::bytesOf);
     private long bytes;
 
     OffsetsState() {}
 
-    synchronized void apply(List<StateRecord> change) {
-        for (StateRecord record : change) {
+    synchronized void apply(List<KafkaGroupRecord> change) {
+        for (KafkaGroupRecord record : change) {
             pending.apply(record).forEach(this::applyToGroup);
-            if (record instanceof StateRecord.Config config) {
+            if (record instanceof KafkaGroupRecord.Config config) {
                 configure(config);
-            } else if (!(record instanceof StateRecord.Pending
-                    || record instanceof StateRecord.Ended)) {
+            } else if (!(record instanceof KafkaGroupRecord.Pending
+                    || record instanceof KafkaGroupRecord.Ended)) {
                 applyToGroup(record);
             }
         }
     }
 
-    private void applyToGroup(StateRecord record) {
+    private void applyToGroup(KafkaGroupRecord record) {
         Group group = groups.computeIfAbsent(record.group(), name -> new Group());
-        StateRecord replaced = apply(group, record);
+        KafkaGroupRecord replaced = apply(group, record);
         bytes += bytesOf(record) - (replaced == null ? 0 : bytesOf(replaced));
         if (group.membership.isEmpty() && group.offsetsByTopic.isEmpty()) {
             groups.remove(record.group());
         }
     }
 
-    private void configure(StateRecord.Config config) {
+    private void configure(KafkaGroupRecord.Config config) {
         var configs = new TreeMap<>(configsOf(config.group()));
         int countBefore = configs.size();
         configs.compute(config.name(), (name, before) -> config.value());
@@ -73,38 +102,46 @@ public final class OffsetsState {
     }
 
     /** Returns the record that this one replaces. */
-    private static @Nullable StateRecord apply(Group group, StateRecord record) {
+    private static @Nullable KafkaGroupRecord apply(Group group, KafkaGroupRecord record) {
         if (record instanceof CommittedOffset commit) {
             return group.offsetsByTopic
                     .computeIfAbsent(commit.partition().topic(), topic -> new HashMap<>())
                     .put(commit.partition().index(), commit);
         }
-        if (record instanceof StateRecord.Membership membership) {
-            StateRecord replaced = group.membership.remove(membership.key());
+        if (record instanceof KafkaGroupRecord.Membership membership) {
+            KafkaGroupRecord replaced = group.membership.remove(membership.key());
             if (membership.value() != null) {
                 group.membership.put(membership.key(), membership);
             }
             return replaced;
         }
-        Partition partition = ((StateRecord.OffsetRemoved) record).partition();
+        Partition partition = ((KafkaGroupRecord.OffsetRemoved) record).partition();
         Map<Integer, CommittedOffset> offsets = group.offsetsByTopic.get(partition.topic());
         if (offsets == null) {
             return null;
         }
-        StateRecord replaced = offsets.remove(partition.index());
+        KafkaGroupRecord replaced = offsets.remove(partition.index());
         if (offsets.isEmpty()) {
             group.offsetsByTopic.remove(partition.topic());
         }
         return replaced;
     }
 
-    static long bytesOf(StateRecord record) {
+    static long bytesOf(KafkaGroupRecord record) {
         if (record instanceof CommittedOffset commit) {
             return bytesOfOffset(commit.group(), commit.partition().topic(), commit.metadata());
         }
-        return record instanceof StateRecord.Membership membership && membership.value() != null
+        return record instanceof KafkaGroupRecord.Membership membership
+                        && membership.value() != null
                 ? ITEM_BYTES + 4L * (membership.key().length() + membership.value().length())
                 : 0;
+    }
+
+    /**
+     * Returns whether an offset's topic was deleted. A view that predates the topic returns false.
+     */
+    public static boolean isDeleted(CommittedOffset offset, ClusterMetadata view) {
+        return new StoredTopic(offset.partition().topic(), offset.topicId()).isDeletedIn(view);
     }
 
     /** Estimates the heap that one committed offset needs. */
@@ -127,8 +164,8 @@ public final class OffsetsState {
     }
 
     /** Returns the records that rebuild this state, with each group's membership first. */
-    public synchronized List<StateRecord> records() {
-        var records = new ArrayList<StateRecord>();
+    public synchronized List<KafkaGroupRecord> records() {
+        var records = new ArrayList<KafkaGroupRecord>();
         for (Group group : groups.values()) {
             records.addAll(group.membership.values());
             group.offsetsByTopic.values().forEach(offsets -> records.addAll(offsets.values()));
@@ -137,12 +174,13 @@ public final class OffsetsState {
                 (group, configs) ->
                         configs.forEach(
                                 (name, value) ->
-                                        records.add(new StateRecord.Config(group, name, value))));
+                                        records.add(
+                                                new KafkaGroupRecord.Config(group, name, value))));
         records.addAll(pendingRecords());
         return records;
     }
 
-    synchronized List<StateRecord> pendingRecords() {
+    synchronized List<KafkaGroupRecord> pendingRecords() {
         return pending.records();
     }
 
@@ -155,12 +193,19 @@ public final class OffsetsState {
         return List.copyOf(configsByGroup.keySet());
     }
 
-    /** Returns a new set of the topics in which a group has committed or pending offsets. */
+    /**
+     * Returns a new set of the topics whose committed or pending offsets affect the rights on a
+     * group.
+     */
     public synchronized Set<String> topicsOf(String group) {
         var topics = new HashSet<>(pending.topicsOf(group));
         Group found = groups.get(group);
         if (found != null) {
-            topics.addAll(found.offsetsByTopic.keySet());
+            for (var topic : found.offsetsByTopic.entrySet()) {
+                if (topic.getValue().values().stream().anyMatch(CommittedOffset::affectsRights)) {
+                    topics.add(topic.getKey());
+                }
+            }
         }
         return topics;
     }
@@ -171,7 +216,7 @@ public final class OffsetsState {
         for (var group : groups.entrySet()) {
             var topics = new ArrayList<String>();
             for (var topic : group.getValue().offsetsByTopic.entrySet()) {
-                if (topic.getValue().values().stream().anyMatch(one -> !one.isDeletedIn(view))) {
+                if (topic.getValue().values().stream().anyMatch(one -> !isDeleted(one, view))) {
                     topics.add(topic.getKey());
                 }
             }
@@ -184,6 +229,11 @@ public final class OffsetsState {
         return Optional.ofNullable(groups.get(group))
                 .map(found -> found.offsetsByTopic.get(partition.topic()))
                 .map(offsets -> offsets.get(partition.index()));
+    }
+
+    synchronized boolean hasOffsets(String group, String topic) {
+        Group found = groups.get(group);
+        return found != null && found.offsetsByTopic.containsKey(topic);
     }
 
     synchronized List<CommittedOffset> offsetsIn(Partition partition) {

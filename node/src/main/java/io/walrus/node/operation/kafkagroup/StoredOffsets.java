@@ -1,12 +1,16 @@
 package io.walrus.node.operation.kafkagroup;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.CommittedOffset;
+import io.walrus.internal.KafkaGroupFormat;
+import io.walrus.internal.KafkaGroupRecord;
+import io.walrus.internal.PendingOffsets;
+import io.walrus.internal.PendingOffsets.OffsetKey;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.coordinator.Coordinator;
 import io.walrus.node.operation.coordinator.StateLog;
-import io.walrus.node.operation.kafkagroup.PendingOffsets.OffsetKey;
 import io.walrus.node.operation.transaction.participant.Enlistments;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.segment.Reason;
@@ -42,7 +46,7 @@ public final class StoredOffsets implements Coordinator {
     private final Enlistments enlistments;
 
     /** Unlike those of the state, these include the changes that are still being written. */
-    private final PendingOffsets pending = new PendingOffsets();
+    private final PendingOffsets pending = new PendingOffsets(OffsetsState::bytesOf);
 
     /**
      * What markers have committed since {@link #takeCommitted}; at most one for each stored offset.
@@ -87,7 +91,7 @@ public final class StoredOffsets implements Coordinator {
      * Writes a change after all earlier ones. Completes when it is replicated and {@link #state}
      * includes it. After a failure, the change may or may not be stored.
      */
-    public CompletionStage<Void> write(List<StateRecord> change) {
+    public CompletionStage<Void> write(List<KafkaGroupRecord> change) {
         return flushed(queue(change));
     }
 
@@ -103,10 +107,12 @@ public final class StoredOffsets implements Coordinator {
      */
     public CompletionStage<Void> writePending(
             InTransaction.Enlisted enlisted, List<CommittedOffset> offsets) {
-        List<StateRecord> change =
+        List<KafkaGroupRecord> change =
                 offsets.stream()
-                        .<StateRecord>map(
-                                offset -> new StateRecord.Pending(enlisted.transaction(), offset))
+                        .<KafkaGroupRecord>map(
+                                offset ->
+                                        new KafkaGroupRecord.Pending(
+                                                enlisted.transaction(), offset))
                         .toList();
         CompletionStage<Void> done;
         synchronized (this) {
@@ -129,30 +135,31 @@ public final class StoredOffsets implements Coordinator {
                     pending.transactions().contains(marker.transaction())
                             ? queue(
                                     List.of(
-                                            new StateRecord.Ended(
+                                            new KafkaGroupRecord.Ended(
                                                     marker.transaction(), marker.commits())))
                             : confirmed();
         }
         return flushed(done);
     }
 
-    private synchronized CompletionStage<Void> queue(List<StateRecord> wanted) {
-        List<StateRecord> change = wanted.stream().filter(record -> !isOutdated(record)).toList();
-        for (StateRecord record : change) {
+    private synchronized CompletionStage<Void> queue(List<KafkaGroupRecord> wanted) {
+        List<KafkaGroupRecord> change =
+                wanted.stream().filter(record -> !isOutdated(record)).toList();
+        for (KafkaGroupRecord record : change) {
             pending.apply(record).forEach(offset -> untaken.put(OffsetKey.of(offset), offset));
             if (record instanceof CommittedOffset offset) {
                 untaken.remove(OffsetKey.of(offset));
             }
         }
-        CompletionStage<Void> stored = log.addAll(StateFormat.encode(change));
+        CompletionStage<Void> stored = log.addAll(KafkaGroupFormat.encode(change));
         // Two writes may report on different threads, but must be applied in order.
         applied = applied.thenCompose(before -> stored).thenRun(() -> state.apply(change));
         return applied;
     }
 
     /** The expiry of an old offset must not remove the one that a marker has just committed. */
-    private boolean isOutdated(StateRecord record) {
-        return record instanceof StateRecord.OffsetRemoved removed
+    private boolean isOutdated(KafkaGroupRecord record) {
+        return record instanceof KafkaGroupRecord.OffsetRemoved removed
                 && untaken.containsKey(new OffsetKey(removed.group(), removed.partition()));
     }
 
@@ -191,7 +198,7 @@ public final class StoredOffsets implements Coordinator {
 
     @Override
     public List<Buffer> snapshot() {
-        return StateFormat.encode(state.records());
+        return KafkaGroupFormat.encode(state.records());
     }
 
     /** No event reports that a node with a Kafka port is live again. */

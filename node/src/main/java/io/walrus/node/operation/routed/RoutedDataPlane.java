@@ -1,6 +1,7 @@
 package io.walrus.node.operation.routed;
 
 import io.walrus.client.OffsetRange;
+import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -10,7 +11,6 @@ import io.walrus.node.operation.append.AppendListener;
 import io.walrus.node.operation.cursor.NamedCursors;
 import io.walrus.node.operation.cursor.SharedCursors;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
-import io.walrus.node.operation.kafkagroup.StateRecord;
 import io.walrus.node.operation.read.EntryCounter;
 import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.node.operation.topic.TopicChanges;
@@ -279,7 +279,7 @@ public final class RoutedDataPlane implements DataPlane {
 
     @Override
     public CompletionStage<KafkaGroupSettings> kafkaGroupConfigs(
-            StoredTopic offsetsPartition, String group, List<StateRecord.Config> configs) {
+            StoredTopic offsetsPartition, String group, List<KafkaGroupRecord.Config> configs) {
         var change = KafkaGroupSettings.Change.of(group, configs);
         return router.call(
                 offsetsPartition,

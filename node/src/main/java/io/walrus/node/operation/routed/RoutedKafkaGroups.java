@@ -1,17 +1,23 @@
 package io.walrus.node.operation.routed;
 
+import io.walrus.internal.CommittedOffset;
+import io.walrus.internal.OffsetsChange;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
-import io.walrus.node.operation.kafkagroup.CommittedOffset;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
+import io.walrus.node.operation.kafkagroup.OffsetsEditor;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
+import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.KafkaGroupList;
 import io.walrus.node.plane.KafkaGroupStatus;
 import io.walrus.node.routing.Call;
+import io.walrus.node.routing.PeerCalls;
+import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -20,9 +26,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -36,10 +44,21 @@ public final class RoutedKafkaGroups {
 
     private final MetadataService metadata;
     private final CommittedOffsets offsets;
+    private final Router router;
+    private final DataPlane plane;
+    private final LongSupplier clockMillis;
 
-    public RoutedKafkaGroups(MetadataService metadata, CommittedOffsets offsets) {
+    public RoutedKafkaGroups(
+            MetadataService metadata,
+            CommittedOffsets offsets,
+            Router router,
+            DataPlane plane,
+            LongSupplier clockMillis) {
         this.metadata = metadata;
         this.offsets = offsets;
+        this.router = router;
+        this.plane = plane;
+        this.clockMillis = clockMillis;
     }
 
     public void commits(TopicMetadata topic, Call<Map<String, Long>> call) {
@@ -84,6 +103,38 @@ public final class RoutedKafkaGroups {
                 .filter(group -> group.name().equals(name))
                 .findFirst()
                 .map(KafkaGroupStatus::of);
+    }
+
+    /** Passes an operator's change to the coordinator of its group. */
+    public CompletionStage<Void> change(OffsetsChange change) {
+        String name =
+                CoordinatorTopic.KAFKA_OFFSETS.nameOf(CoordinatorTopic.indexOf(change.group()));
+        return Refusals.caughtUp(metadata)
+                .thenCompose(current -> prepare(change))
+                .thenCompose(
+                        isNew ->
+                                router.call(
+                                        new StoredTopic(name, 0),
+                                        PeerCalls.storeKafkaOffsets(name, change),
+                                        (own, call) -> store(own, change, call)));
+    }
+
+    /** A topic may be restored into a cluster that has never had a Kafka group. */
+    private CompletionStage<Boolean> prepare(OffsetsChange change) {
+        OffsetsEditor.checkTopic(change, metadata.view());
+        if (hasOffsetsTopic()) {
+            return CompletableFuture.completedStage(false);
+        }
+        if (change.action() != OffsetsChange.Action.RESTORE) {
+            throw OffsetsEditor.unknownGroup(change);
+        }
+        return plane.create(CoordinatorTopic.KAFKA_OFFSETS.newTopic(metadata.view()));
+    }
+
+    public void store(TopicMetadata own, OffsetsChange change, Call<Void> call) {
+        Function<StoredOffsets, CompletionStage<Void>> apply =
+                stored -> offsets.editor().apply(stored, change, clockMillis.getAsLong());
+        onCoordinator(own, call, index -> offsets.stored(index).thenCompose(apply));
     }
 
     public void configured(TopicMetadata own, Call<List<String>> call) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.OffsetRange;
+import io.walrus.internal.CommittedOffset;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
@@ -11,7 +12,6 @@ import io.walrus.metadata.PartitionCommand;
 import io.walrus.node.observe.event.EventLog;
 import io.walrus.node.observe.health.FakeNodeStatus;
 import io.walrus.node.observe.metrics.NodeMetrics;
-import io.walrus.node.operation.kafkagroup.CommittedOffset;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.segment.Reason;
 import io.walrus.protocol.KafkaLag;

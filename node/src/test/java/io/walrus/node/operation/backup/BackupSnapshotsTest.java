@@ -74,7 +74,7 @@ final class BackupSnapshotsTest extends BackupFixture {
 
         assertThat(cli("restore %s --topic t").failedWith(1)).contains("already has the topic t");
         assertThat(cli("restore %s --topic t --as u").succeeded().err())
-                .contains("Kafka groups were not restored", "cannot be redriven");
+                .contains("cannot be redriven");
 
         for (String read : List.of("READR %s@0 1 0 999", "READR %s@1 1 0 999", "CURSORS %s@0")) {
             assertThat(source.ask(read.formatted("u"))).isEqualTo(source.ask(read.formatted("t")));

@@ -2,6 +2,9 @@ package io.walrus.node.operation.kafkagroup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.internal.CommittedOffset;
+import io.walrus.internal.KafkaGroupFormat;
+import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.MetadataCommand;
@@ -78,7 +81,8 @@ final class CommittedOffsetsTest {
 
     @Test
     void groupsWithConfigsCountTowardsTheirLimit() {
-        assertThat(log().write(List.of(new StateRecord.Config("g", "name", "1")))).isCompleted();
+        assertThat(log().write(List.of(new KafkaGroupRecord.Config("g", "name", "1"))))
+                .isCompleted();
 
         assertThat(Usages.of(node.runtime::measure).ratioOf(Limit.KAFKA_GROUP_CONFIGS))
                 .isEqualTo(1.0 / KafkaGroupSettings.GROUPS_MAX);
@@ -162,7 +166,7 @@ final class CommittedOffsetsTest {
     void givenUpSegmentLeavesTheOlderOffsets() {
         commit(3);
         node.roll(0, 2);
-        node.openSegment(0).addAll(StateFormat.encode(List.of(offset(0, 4, ""))));
+        node.openSegment(0).addAll(KafkaGroupFormat.encode(List.of(offset(0, 4, ""))));
         node.roll(0, 1);
         node.apply(new MetadataCommand.RemoveNode(2, "store-2"));
         assertThat(refusal().message()).contains("walrus cluster accept-loss");
@@ -178,7 +182,7 @@ final class CommittedOffsetsTest {
     void lostSegmentIsReportedInsteadOfOlderOffsets() {
         commit(3);
         node.roll(0, 2);
-        node.openSegment(0).addAll(StateFormat.encode(List.of(offset(0, 4, ""))));
+        node.openSegment(0).addAll(KafkaGroupFormat.encode(List.of(offset(0, 4, ""))));
         node.roll(0, 1);
         node.apply(new MetadataCommand.RemoveNode(2, "store-2"));
 
@@ -269,13 +273,13 @@ final class CommittedOffsetsTest {
     }
 
     /** Takes five entries and two writes. */
-    private List<StateRecord> largeChange(long offset) {
+    private List<KafkaGroupRecord> largeChange(long offset) {
         return IntStream.range(0, 300)
-                .<StateRecord>mapToObj(index -> offset(index, offset, "m".repeat(4_000)))
+                .<KafkaGroupRecord>mapToObj(index -> offset(index, offset, "m".repeat(4_000)))
                 .toList();
     }
 
-    private static List<CommittedOffset> offsetsOf(List<StateRecord> change) {
+    private static List<CommittedOffset> offsetsOf(List<KafkaGroupRecord> change) {
         return change.stream().map(CommittedOffset.class::cast).toList();
     }
 

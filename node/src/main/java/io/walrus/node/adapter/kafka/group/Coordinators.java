@@ -1,5 +1,7 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.internal.KafkaGroupRecord;
+import io.walrus.internal.OffsetsChange;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
@@ -8,6 +10,7 @@ import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.Limits.Usages;
@@ -58,7 +61,7 @@ final class Coordinators implements AutoCloseable {
 
     private static final System.Logger LOG = EscapingLogger.named(Coordinators.class.getName());
 
-    static final int GROUP_ID_LENGTH_MAX = 255;
+    static final int GROUP_ID_LENGTH_MAX = OffsetsChange.GROUP_LENGTH_MAX;
 
     private static final List<String> PARTITION_NAMES =
             IntStream.range(0, CoordinatorTopic.PARTITIONS)
@@ -103,6 +106,7 @@ final class Coordinators implements AutoCloseable {
         offsets.reports().describeWith(stored -> read(stored, GroupDescriptions::of));
         offsets.reports()
                 .findTopicsWith((stored, group) -> read(stored, shard -> shard.topicsOf(group)));
+        offsets.editor().storeWith(this::edit);
         // Sessions and offsets must expire even if no client asks for their groups.
         offsets.whenLoaded(
                 stored -> {
@@ -229,6 +233,17 @@ final class Coordinators implements AutoCloseable {
 
     private <T> CompletionStage<T> read(StoredOffsets stored, Function<Shard, T> query) {
         return run(stored, query.andThen(CompletableFuture::completedStage));
+    }
+
+    private CompletionStage<Optional<RefusedException>> edit(
+            StoredOffsets stored, OffsetsChange change, List<KafkaGroupRecord> records) {
+        return run(stored, shard -> OperatorChanges.store(shard, stored, change, records))
+                .exceptionally(
+                        failure -> {
+                            throw new RefusedException(
+                                    ErrorCode.UNKNOWN,
+                                    "the group's coordinator could not confirm the change; it is safe to repeat the request");
+                        });
     }
 
     private Shard shardOf(StoredOffsets stored) {

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
@@ -7,7 +8,6 @@ import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
-import io.walrus.node.operation.kafkagroup.StateRecord;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
@@ -96,10 +96,10 @@ public final class GroupConfigs {
             Predicate<String> isReset,
             boolean validatesOnly) {
         Map<String, String> values = checked(set);
-        List<StateRecord.Config> changes =
+        List<KafkaGroupRecord.Config> changes =
                 NAMES.stream()
                         .filter(isReset.or(values::containsKey))
-                        .map(name -> new StateRecord.Config(group, name, values.get(name)))
+                        .map(name -> new KafkaGroupRecord.Config(group, name, values.get(name)))
                         .toList();
         return read(view, group, rights::mayAdminister)
                 .thenCompose(
@@ -171,7 +171,7 @@ public final class GroupConfigs {
                         });
     }
 
-    private CompletionStage<?> write(String group, List<StateRecord.Config> changes) {
+    private CompletionStage<?> write(String group, List<KafkaGroupRecord.Config> changes) {
         return CoordinatorFinder.createTopic(services)
                 .thenCompose(
                         created -> {
@@ -196,7 +196,7 @@ public final class GroupConfigs {
 
     /** The result is empty if the coordinator runs 0.2.0, which knows no configs. */
     private CompletionStage<Optional<KafkaGroupSettings>> ask(
-            TopicMetadata own, String group, List<StateRecord.Config> changes) {
+            TopicMetadata own, String group, List<KafkaGroupRecord.Config> changes) {
         return cluster.call(
                 plane ->
                         plane.kafkaGroupConfigs(StoredTopic.of(own), group, changes)

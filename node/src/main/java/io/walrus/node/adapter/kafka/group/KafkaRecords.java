@@ -1,8 +1,8 @@
 package io.walrus.node.adapter.kafka.group;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.node.operation.kafkagroup.CommittedOffset;
-import io.walrus.node.operation.kafkagroup.StateRecord;
+import io.walrus.internal.CommittedOffset;
+import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.protocol.Partition;
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
@@ -26,7 +26,7 @@ final class KafkaRecords {
 
     private KafkaRecords() {}
 
-    static StateRecord toStored(CoordinatorRecord record) {
+    static KafkaGroupRecord toStored(CoordinatorRecord record) {
         if (record.key() instanceof OffsetCommitKey key) {
             var partition = new Partition(key.topic(), key.partition());
             return record.value() != null
@@ -40,19 +40,20 @@ final class KafkaRecords {
                             value.metadata(),
                             value.commitTimestamp(),
                             value.expireTimestamp())
-                    : new StateRecord.OffsetRemoved(key.group(), partition);
+                    : new KafkaGroupRecord.OffsetRemoved(key.group(), partition);
         }
         Buffer key = Buffer.buffer(SERDE.serializeKey(record));
         byte[] value = SERDE.serializeValue(record);
         // Every key consists of an i16 type, the group id with an i16 length, and further fields.
         String group = key.getString(4, 4 + key.getShort(2));
-        return new StateRecord.Membership(group, key, value == null ? null : Buffer.buffer(value));
+        return new KafkaGroupRecord.Membership(
+                group, key, value == null ? null : Buffer.buffer(value));
     }
 
     /**
      * @param topicIds returns Kafka's id for one of the node's topic ids
      */
-    static CoordinatorRecord toKafka(StateRecord record, LongFunction<Uuid> topicIds) {
+    static CoordinatorRecord toKafka(KafkaGroupRecord record, LongFunction<Uuid> topicIds) {
         if (record instanceof CommittedOffset commit) {
             return GroupCoordinatorRecordHelpers.newOffsetCommitRecord(
                     commit.group(),
@@ -60,7 +61,7 @@ final class KafkaRecords {
                     commit.partition().index(),
                     new OffsetAndMetadata(
                             commit.offset(),
-                            commit.leaderEpoch() == -1
+                            commit.leaderEpoch() == -1 || !commit.affectsRights()
                                     ? OptionalInt.empty()
                                     : OptionalInt.of(commit.leaderEpoch()),
                             commit.metadata(),
@@ -70,13 +71,13 @@ final class KafkaRecords {
                                     : OptionalLong.of(commit.expireMillis()),
                             topicIds.apply(commit.topicId())));
         }
-        if (record instanceof StateRecord.Membership membership) {
+        if (record instanceof KafkaGroupRecord.Membership membership) {
             Buffer value = membership.value();
             return SERDE.deserialize(
                     ByteBuffer.wrap(membership.key().getBytes()),
                     value == null ? null : ByteBuffer.wrap(value.getBytes()));
         }
-        Partition partition = ((StateRecord.OffsetRemoved) record).partition();
+        Partition partition = ((KafkaGroupRecord.OffsetRemoved) record).partition();
         return GroupCoordinatorRecordHelpers.newOffsetCommitTombstoneRecord(
                 record.group(), partition.topic(), partition.index());
     }

@@ -1,9 +1,9 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.internal.CommittedOffset;
+import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.node.adapter.kafka.api.KafkaTransactions;
-import io.walrus.node.operation.kafkagroup.CommittedOffset;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
-import io.walrus.node.operation.kafkagroup.StateRecord;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.producer.InTransaction;
@@ -97,10 +97,10 @@ final class Shard {
             Scheduler scheduler,
             ClusterClock clock,
             Settings settings) {
-        List<StateRecord> records =
+        List<KafkaGroupRecord> records =
                 offsets.state().records().stream()
-                        .filter(record -> !(record instanceof StateRecord.Config))
-                        .filter(record -> !(record instanceof StateRecord.Pending))
+                        .filter(record -> !(record instanceof KafkaGroupRecord.Config))
+                        .filter(record -> !(record instanceof KafkaGroupRecord.Pending))
                         .toList();
         var rejected = new HashSet<String>();
         Shard shard;
@@ -111,7 +111,7 @@ final class Shard {
             shard.restore(records, rejected);
         } while (rejected.size() > rejectedBefore);
 
-        List<StateRecord> removals =
+        List<KafkaGroupRecord> removals =
                 records.stream()
                         .flatMap(record -> removal(record, image, rejected).stream())
                         .toList();
@@ -133,14 +133,14 @@ final class Shard {
         followMarkers();
     }
 
-    private void restore(List<StateRecord> records, Set<String> rejected) {
-        for (StateRecord record : records) {
+    private void restore(List<KafkaGroupRecord> records, Set<String> rejected) {
+        for (KafkaGroupRecord record : records) {
             try {
                 if (removal(record, image, rejected).isEmpty()) {
                     replay(KafkaRecords.toKafka(record, image::idOf));
                 }
             } catch (RuntimeException failure) {
-                if (!(record instanceof StateRecord.Membership)) {
+                if (!(record instanceof KafkaGroupRecord.Membership)) {
                     throw failure;
                 }
                 rejected.add(record.group());
@@ -154,14 +154,17 @@ final class Shard {
     }
 
     /** A topic may have been deleted, and even created again, while no node was coordinating. */
-    private static Optional<StateRecord> removal(
-            StateRecord record, TopicImage image, Set<String> rejected) {
-        if (record instanceof CommittedOffset commit && commit.isDeletedIn(image.view())) {
-            return Optional.of(new StateRecord.OffsetRemoved(commit.group(), commit.partition()));
+    private static Optional<KafkaGroupRecord> removal(
+            KafkaGroupRecord record, TopicImage image, Set<String> rejected) {
+        if (record instanceof CommittedOffset commit
+                && OffsetsState.isDeleted(commit, image.view())) {
+            return Optional.of(
+                    new KafkaGroupRecord.OffsetRemoved(commit.group(), commit.partition()));
         }
-        if (record instanceof StateRecord.Membership membership
+        if (record instanceof KafkaGroupRecord.Membership membership
                 && rejected.contains(record.group())) {
-            return Optional.of(new StateRecord.Membership(record.group(), membership.key(), null));
+            return Optional.of(
+                    new KafkaGroupRecord.Membership(record.group(), membership.key(), null));
         }
         return Optional.empty();
     }
@@ -254,6 +257,15 @@ final class Shard {
         return after(offsets.writePending(enlisted, pending), new CoordinatorResult<>(List.of()));
     }
 
+    /** Applies and stores changes of offsets that Kafka's coordinator has not produced. */
+    CompletionStage<Void> storeOffsets(List<KafkaGroupRecord> change) {
+        change.stream()
+                .map(record -> KafkaRecords.toKafka(record, image::idOf))
+                .toList()
+                .forEach(this::replay);
+        return after(offsets.write(change), new CoordinatorResult<>(List.of()));
+    }
+
     /** Returns what was read from the state, once that is stored and known to be current. */
     <T> CompletionStage<T> confirm(T answer) {
         return store(new CoordinatorResult<>(List.of(), answer));
@@ -289,7 +301,7 @@ final class Shard {
 
     private CompletionStage<Void> write(CoordinatorResult<?, CoordinatorRecord> result) {
         try {
-            List<StateRecord> change =
+            List<KafkaGroupRecord> change =
                     result.records().stream().map(KafkaRecords::toStored).toList();
             if (result.replayRecords()) {
                 result.records().forEach(this::replay);

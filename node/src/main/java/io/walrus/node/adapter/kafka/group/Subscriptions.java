@@ -1,6 +1,6 @@
 package io.walrus.node.adapter.kafka.group;
 
-import io.walrus.node.operation.kafkagroup.GroupTopics;
+import io.walrus.internal.GroupTopics;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.internal.CommittedOffset;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaTransactions;
-import io.walrus.node.operation.kafkagroup.CommittedOffset;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.protocol.Partition;

@@ -5,7 +5,7 @@ import static io.walrus.node.adapter.kafka.group.OneBroker.joinRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.node.operation.kafkagroup.StateRecord;
+import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.node.task.Limit;
 import java.util.List;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -38,7 +38,8 @@ final class ClassicGroupTest {
         JoinGroupResponseData dead = broker.joinAndSync();
         broker.move();
         assertThat(broker.used(Limit.KAFKA_GROUP_MEMBERS)).isEqualTo(0.0001);
-        var filler = new StateRecord.Membership("filler", Buffer.buffer(new byte[33 << 20]), null);
+        var filler =
+                new KafkaGroupRecord.Membership("filler", Buffer.buffer(new byte[33 << 20]), null);
         broker.node
                 .offsets
                 .stored(OneBroker.PARTITION)
@@ -174,7 +175,7 @@ final class ClassicGroupTest {
         broker.commit("orders", 0, 5);
         JoinGroupResponseData member = broker.joinAndSync();
         var unknownType =
-                new StateRecord.Membership(
+                new KafkaGroupRecord.Membership(
                         GROUP, Buffer.buffer().appendShort((short) 999), Buffer.buffer("?"));
         broker.node
                 .offsets

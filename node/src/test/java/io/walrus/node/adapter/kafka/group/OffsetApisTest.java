@@ -4,7 +4,7 @@ import static io.walrus.node.adapter.kafka.group.OneBroker.GROUP;
 import static io.walrus.node.adapter.kafka.group.OneBroker.commitRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.walrus.node.operation.kafkagroup.CommittedOffset;
+import io.walrus.internal.CommittedOffset;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
 import io.walrus.node.task.Limit;
 import io.walrus.protocol.Partition;

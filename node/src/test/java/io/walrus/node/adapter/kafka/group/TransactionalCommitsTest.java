@@ -4,8 +4,8 @@ import static io.walrus.node.adapter.kafka.group.OneBroker.GROUP;
 import static io.walrus.node.adapter.kafka.group.OneBroker.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.walrus.node.operation.kafkagroup.CommittedOffset;
-import io.walrus.node.operation.kafkagroup.StateRecord;
+import io.walrus.internal.CommittedOffset;
+import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TransactionalProducer;
@@ -115,7 +115,10 @@ final class TransactionalCommitsTest {
 
         send(request(1, "orders", 0, 6));
         end(1, true);
-        stored().write(List.of(new StateRecord.OffsetRemoved(GROUP, new Partition("orders", 0))));
+        stored().write(
+                        List.of(
+                                new KafkaGroupRecord.OffsetRemoved(
+                                        GROUP, new Partition("orders", 0))));
 
         assertThat(forRetention()).containsExactly(6L);
         assertThat(stable()).isEqualTo(6L);

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.CommittedOffset;
+import io.walrus.internal.KafkaGroupFormat;
+import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.protocol.Partition;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,24 +17,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-final class StateFormatTest {
+final class KafkaGroupFormatTest {
 
-    private static final List<StateRecord> SNAPSHOT =
+    private static final List<KafkaGroupRecord> SNAPSHOT =
             List.of(membership("k1", "v1"), membership("k2", "v2"), offset(0, 40), offset(1, 41));
-    private static final List<StateRecord> REMOVALS =
+    private static final List<KafkaGroupRecord> REMOVALS =
             List.of(
-                    new StateRecord.OffsetRemoved("g", new Partition("t", 0)),
+                    new KafkaGroupRecord.OffsetRemoved("g", new Partition("t", 0)),
                     membership("k1", null));
 
     @Test
     void changesAreWrittenAsInTheGoldenFile() throws IOException {
-        assertThat(StateFormat.encode(SNAPSHOT)).containsExactly(golden().get(0));
-        assertThat(StateFormat.encode(REMOVALS)).containsExactly(golden().get(1));
+        assertThat(KafkaGroupFormat.encode(SNAPSHOT)).containsExactly(golden().get(0));
+        assertThat(KafkaGroupFormat.encode(REMOVALS)).containsExactly(golden().get(1));
     }
 
     @Test
     void goldenFileIsRead() throws IOException {
-        var replay = new StateFormat.Replay();
+        var replay = new OffsetsState.Replay();
         golden().forEach(replay::add);
 
         assertThat(replay.state().orElseThrow().records())
@@ -40,35 +43,37 @@ final class StateFormatTest {
 
     @Test
     void configsAreWrittenAndReadAsInTheGoldenFile() throws IOException {
-        var set = new StateRecord.Config("g", "a", "1");
+        var set = new KafkaGroupRecord.Config("g", "a", "1");
         List<Buffer> golden = golden("group-configs-1.hex");
-        var replay = new StateFormat.Replay();
+        var replay = new OffsetsState.Replay();
         golden.forEach(replay::add);
         OffsetsState state = replay.state().orElseThrow();
 
-        assertThat(StateFormat.encode(List.of(set, new StateRecord.Config("g", "b", null))))
+        assertThat(
+                        KafkaGroupFormat.encode(
+                                List.of(set, new KafkaGroupRecord.Config("g", "b", null))))
                 .isEqualTo(golden);
         assertThat(state.records()).containsExactly(set);
         assertThat(state.bytes()).isPositive();
-        state.apply(List.of(new StateRecord.Config("g", "a", null)));
+        state.apply(List.of(new KafkaGroupRecord.Config("g", "a", null)));
         assertThat(state.bytes()).isZero();
     }
 
     @Test
     void transactionsAreWrittenAndReadAsInTheGoldenFile() throws IOException {
-        var open = new StateRecord.Pending(8, offset(0, 42));
-        List<StateRecord> change =
+        var open = new KafkaGroupRecord.Pending(8, offset(0, 42));
+        List<KafkaGroupRecord> change =
                 List.of(
-                        new StateRecord.Pending(5, offset(0, 40)),
-                        new StateRecord.Pending(6, offset(1, 41)),
+                        new KafkaGroupRecord.Pending(5, offset(0, 40)),
+                        new KafkaGroupRecord.Pending(6, offset(1, 41)),
                         open,
-                        new StateRecord.Ended(5, true),
-                        new StateRecord.Ended(6, false));
+                        new KafkaGroupRecord.Ended(5, true),
+                        new KafkaGroupRecord.Ended(6, false));
         List<Buffer> golden = golden("pending-offsets-1.hex");
-        var replay = new StateFormat.Replay();
+        var replay = new OffsetsState.Replay();
         golden.forEach(replay::add);
 
-        assertThat(StateFormat.encode(change)).isEqualTo(golden);
+        assertThat(KafkaGroupFormat.encode(change)).isEqualTo(golden);
         assertThat(replay.state().orElseThrow().records()).containsExactly(offset(0, 40), open);
     }
 
@@ -82,7 +87,7 @@ final class StateFormatTest {
 
         state.apply(
                 List.of(
-                        new StateRecord.OffsetRemoved("g", new Partition("t", 1)),
+                        new KafkaGroupRecord.OffsetRemoved("g", new Partition("t", 1)),
                         membership("k2", null)));
 
         assertThat(state.bytes()).isZero();
@@ -92,7 +97,7 @@ final class StateFormatTest {
     @Test
     void newerVersionIsRefused() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new StateFormat.Replay().add(Buffer.buffer(new byte[] {2, 1})))
+                .isThrownBy(() -> new OffsetsState.Replay().add(Buffer.buffer(new byte[] {2, 1})))
                 .withMessage("expected an entry of format version 1, got version 2");
     }
 
@@ -101,12 +106,12 @@ final class StateFormatTest {
         Buffer entry = Buffer.buffer(new byte[] {1, 1, 1}).appendInt(Integer.MAX_VALUE);
 
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new StateFormat.Replay().add(entry))
+                .isThrownBy(() -> new OffsetsState.Replay().add(entry))
                 .withMessage("a change ends in the middle of a record");
     }
 
-    private static StateRecord membership(String key, @Nullable String value) {
-        return new StateRecord.Membership(
+    private static KafkaGroupRecord membership(String key, @Nullable String value) {
+        return new KafkaGroupRecord.Membership(
                 "g", Buffer.buffer(key), value == null ? null : Buffer.buffer(value));
     }
 
@@ -119,7 +124,7 @@ final class StateFormatTest {
     }
 
     private static List<Buffer> golden(String name) throws IOException {
-        try (InputStream file = StateFormatTest.class.getResourceAsStream(name)) {
+        try (InputStream file = KafkaGroupFormatTest.class.getResourceAsStream(name)) {
             return new String(requireNonNull(file).readAllBytes(), UTF_8)
                     .lines()
                     .map(line -> Buffer.buffer(HexFormat.of().parseHex(line)))

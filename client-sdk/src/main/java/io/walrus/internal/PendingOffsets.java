@@ -1,4 +1,4 @@
-package io.walrus.node.operation.kafkagroup;
+package io.walrus.internal;
 
 import io.walrus.protocol.Partition;
 import java.util.ArrayList;
@@ -9,16 +9,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 
 /**
  * The offsets that wait for the outcome of their transactions. As in Kafka, the offset that was
  * sent last wins, whichever is committed last. Not thread-safe.
  */
-final class PendingOffsets {
+public final class PendingOffsets {
 
     /** What an offset is committed for. */
-    record OffsetKey(String group, Partition partition) {
-        static OffsetKey of(CommittedOffset offset) {
+    public record OffsetKey(String group, Partition partition) {
+        public static OffsetKey of(CommittedOffset offset) {
             return new OffsetKey(offset.group(), offset.partition());
         }
     }
@@ -28,14 +29,20 @@ final class PendingOffsets {
 
     private final Map<Long, Set<OffsetKey>> byTransaction = new LinkedHashMap<>();
     private final GroupTopics topics = new GroupTopics();
+    private final ToLongFunction<CommittedOffset> heapBytes;
     private long bytes;
 
+    /** Uses the given estimate of an offset's size for {@link #bytes}. */
+    public PendingOffsets(ToLongFunction<CommittedOffset> heapBytes) {
+        this.heapBytes = heapBytes;
+    }
+
     /** Follows one record of the log, and returns the pending offsets that it commits. */
-    List<CommittedOffset> apply(StateRecord record) {
-        if (record instanceof StateRecord.Ended ended) {
+    public List<CommittedOffset> apply(KafkaGroupRecord record) {
+        if (record instanceof KafkaGroupRecord.Ended ended) {
             return end(ended);
         }
-        if (record instanceof StateRecord.Pending pending) {
+        if (record instanceof KafkaGroupRecord.Pending pending) {
             add(pending.transaction(), pending.offset());
         } else if (record instanceof CommittedOffset offset && !byKey.isEmpty()) {
             OffsetKey key = OffsetKey.of(offset);
@@ -50,10 +57,10 @@ final class PendingOffsets {
         byKey.computeIfAbsent(key, absent -> new LinkedHashMap<>()).put(transaction, offset);
         byTransaction.computeIfAbsent(transaction, absent -> new LinkedHashSet<>()).add(key);
         topics.add(key.group(), key.partition().topic());
-        bytes += OffsetsState.bytesOf(offset);
+        bytes += heapBytes.applyAsLong(offset);
     }
 
-    private List<CommittedOffset> end(StateRecord.Ended ended) {
+    private List<CommittedOffset> end(KafkaGroupRecord.Ended ended) {
         long transaction = ended.transaction();
         var committed = new ArrayList<CommittedOffset>();
         for (OffsetKey key : List.copyOf(byTransaction.getOrDefault(transaction, Set.of()))) {
@@ -74,7 +81,7 @@ final class PendingOffsets {
             return;
         }
         topics.remove(key.group(), key.partition().topic());
-        bytes -= OffsetsState.bytesOf(offset.get());
+        bytes -= heapBytes.applyAsLong(offset.get());
         byKey.computeIfPresent(
                 key, (same, all) -> all.remove(transaction) != null && all.isEmpty() ? null : all);
         byTransaction.computeIfPresent(
@@ -89,29 +96,29 @@ final class PendingOffsets {
         return List.copyOf(byKey.getOrDefault(key, Map.of()).keySet());
     }
 
-    boolean contains(OffsetKey key) {
+    public boolean contains(OffsetKey key) {
         return byKey.containsKey(key);
     }
 
-    Set<String> topicsOf(String group) {
+    public Set<String> topicsOf(String group) {
         return topics.of(group);
     }
 
-    Set<Long> transactions() {
+    public Set<Long> transactions() {
         return Collections.unmodifiableSet(byTransaction.keySet());
     }
 
-    long bytes() {
+    public long bytes() {
         return bytes;
     }
 
     /** Returns the records that rebuild these offsets, if they follow the committed ones. */
-    List<StateRecord> records() {
-        var records = new ArrayList<StateRecord>();
+    public List<KafkaGroupRecord> records() {
+        var records = new ArrayList<KafkaGroupRecord>();
         for (Map<Long, CommittedOffset> all : byKey.values()) {
             all.forEach(
                     (transaction, offset) ->
-                            records.add(new StateRecord.Pending(transaction, offset)));
+                            records.add(new KafkaGroupRecord.Pending(transaction, offset)));
         }
         return records;
     }

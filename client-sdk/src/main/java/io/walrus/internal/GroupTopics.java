@@ -1,4 +1,4 @@
-package io.walrus.node.operation.kafkagroup;
+package io.walrus.internal;
 
 import java.util.Collections;
 import java.util.HashMap;
@@ -12,6 +12,8 @@ import java.util.Set;
 public final class GroupTopics {
 
     private final Map<String, Map<String, Integer>> usesByGroup = new HashMap<>();
+
+    public GroupTopics() {}
 
     public void add(String group, String topic) {
         usesByGroup.computeIfAbsent(group, name -> new HashMap<>()).merge(topic, 1, Integer::sum);

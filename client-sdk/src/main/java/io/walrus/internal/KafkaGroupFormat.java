@@ -1,9 +1,8 @@
-package io.walrus.node.operation.kafkagroup;
+package io.walrus.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.node.operation.coordinator.StateMachine;
 import io.walrus.protocol.Partition;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -34,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  * followed by its name. Version 0.2.0 drops such a record with a warning, whereas a new kind would
  * keep it from loading any offset of a restored backup.
  */
-final class StateFormat {
+public final class KafkaGroupFormat {
 
-    static final int CHUNK_BYTES = 256 << 10;
+    public static final int CHUNK_BYTES = 256 << 10;
 
     private static final byte VERSION = 1;
     private static final int HEADER_BYTES = 2;
@@ -49,10 +48,10 @@ final class StateFormat {
 
     private static final short CONFIG_KEY = -1;
 
-    private StateFormat() {}
+    private KafkaGroupFormat() {}
 
     /** Returns the entries of one change. An empty change has one entry. */
-    static List<Buffer> encode(List<StateRecord> change) {
+    public static List<Buffer> encode(List<KafkaGroupRecord> change) {
         Buffer all = Buffer.buffer();
         change.forEach(record -> write(all, record));
         var entries = new ArrayList<Buffer>();
@@ -69,24 +68,24 @@ final class StateFormat {
         return entries;
     }
 
-    private static void write(Buffer out, StateRecord record) {
+    private static void write(Buffer out, KafkaGroupRecord record) {
         if (record instanceof CommittedOffset commit) {
             writeText(out.appendByte(OFFSET), commit.group());
             writeOffset(out, commit);
-        } else if (record instanceof StateRecord.Pending pending) {
+        } else if (record instanceof KafkaGroupRecord.Pending pending) {
             writeText(out.appendByte(PENDING), pending.group());
             writeOffset(out.appendLong(pending.transaction()), pending.offset());
-        } else if (record instanceof StateRecord.Ended ended) {
+        } else if (record instanceof KafkaGroupRecord.Ended ended) {
             writeText(out.appendByte(ENDED), ended.group());
             out.appendLong(ended.transaction()).appendByte((byte) (ended.commits() ? 1 : 0));
-        } else if (record instanceof StateRecord.OffsetRemoved removed) {
+        } else if (record instanceof KafkaGroupRecord.OffsetRemoved removed) {
             writeText(out.appendByte(REMOVED), removed.group());
             writePartition(out, removed.partition());
-        } else if (record instanceof StateRecord.Membership membership) {
+        } else if (record instanceof KafkaGroupRecord.Membership membership) {
             writeText(out.appendByte(MEMBERSHIP), membership.group());
             writeBytes(out, membership.key());
             writeBytes(out, membership.value());
-        } else if (record instanceof StateRecord.Config config) {
+        } else if (record instanceof KafkaGroupRecord.Config config) {
             writeText(out.appendByte(MEMBERSHIP), config.group());
             writeBytes(out, Buffer.buffer().appendShort(CONFIG_KEY).appendString(config.name()));
             writeBytes(out, config.value() == null ? null : Buffer.buffer(config.value()));
@@ -120,17 +119,19 @@ final class StateFormat {
         }
     }
 
-    /** Rebuilds the state from the entries of one segment, ignoring an unfinished last change. */
-    static final class Replay implements StateMachine.Replay<OffsetsState> {
+    /** Reassembles the changes from the entries of one segment. */
+    public static final class Reader {
 
         private Buffer unfinished = Buffer.buffer();
-        private @Nullable OffsetsState state;
+
+        public Reader() {}
 
         /**
+         * Returns the change that this entry completes, if any.
+         *
          * @throws IllegalArgumentException if the entry is not in this format
          */
-        @Override
-        public void add(Buffer entry) {
+        public Optional<List<KafkaGroupRecord>> add(Buffer entry) {
             if (entry.length() < HEADER_BYTES || entry.getByte(0) != VERSION) {
                 throw new IllegalArgumentException(
                         "expected an entry of format version %d, got %s"
@@ -141,23 +142,17 @@ final class StateFormat {
                                                 : "version " + entry.getUnsignedByte(0)));
             }
             unfinished.appendBuffer(entry, HEADER_BYTES, entry.length() - HEADER_BYTES);
-            if (entry.getByte(1) != 0) {
-                if (state == null) {
-                    state = new OffsetsState();
-                }
-                state.apply(decode(ByteBuffer.wrap(unfinished.getBytes())));
-                unfinished = Buffer.buffer();
+            if (entry.getByte(1) == 0) {
+                return Optional.empty();
             }
-        }
-
-        @Override
-        public Optional<OffsetsState> state() {
-            return Optional.ofNullable(state);
+            byte[] change = unfinished.getBytes();
+            unfinished = Buffer.buffer();
+            return Optional.of(decode(ByteBuffer.wrap(change)));
         }
     }
 
-    private static List<StateRecord> decode(ByteBuffer in) {
-        var change = new ArrayList<StateRecord>();
+    private static List<KafkaGroupRecord> decode(ByteBuffer in) {
+        var change = new ArrayList<KafkaGroupRecord>();
         try {
             while (in.hasRemaining()) {
                 change.add(read(in));
@@ -169,25 +164,26 @@ final class StateFormat {
         return change;
     }
 
-    private static StateRecord read(ByteBuffer in) {
+    private static KafkaGroupRecord read(ByteBuffer in) {
         byte kind = in.get();
         String group = readText(in);
         return switch (kind) {
             case OFFSET -> readOffset(in, group);
-            case PENDING -> new StateRecord.Pending(in.getLong(), readOffset(in, group));
-            case ENDED -> new StateRecord.Ended(in.getLong(), in.get() != 0);
+            case PENDING -> new KafkaGroupRecord.Pending(in.getLong(), readOffset(in, group));
+            case ENDED -> new KafkaGroupRecord.Ended(in.getLong(), in.get() != 0);
             case REMOVED ->
-                    new StateRecord.OffsetRemoved(group, new Partition(readText(in), in.getInt()));
+                    new KafkaGroupRecord.OffsetRemoved(
+                            group, new Partition(readText(in), in.getInt()));
             case MEMBERSHIP -> {
                 Buffer key = Buffer.buffer(readBytes(in, in.getInt()));
                 int length = in.getInt();
                 Buffer value = length == -1 ? null : Buffer.buffer(readBytes(in, length));
                 yield key.length() >= Short.BYTES && key.getShort(0) == CONFIG_KEY
-                        ? new StateRecord.Config(
+                        ? new KafkaGroupRecord.Config(
                                 group,
                                 key.getString(Short.BYTES, key.length()),
                                 value == null ? null : value.toString())
-                        : new StateRecord.Membership(group, key, value);
+                        : new KafkaGroupRecord.Membership(group, key, value);
             }
             default ->
                     throw new IllegalArgumentException(

@@ -1,22 +1,23 @@
-package io.walrus.node.operation.kafkagroup;
+package io.walrus.internal;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Partition;
 import org.jspecify.annotations.Nullable;
 
 /** Sets or removes one item of a Kafka group's state. The latest record for an item wins. */
-public sealed interface StateRecord
+@SuppressWarnings("exports")
+public sealed interface KafkaGroupRecord
         permits CommittedOffset,
-                StateRecord.OffsetRemoved,
-                StateRecord.Membership,
-                StateRecord.Config,
-                StateRecord.Pending,
-                StateRecord.Ended {
+                KafkaGroupRecord.OffsetRemoved,
+                KafkaGroupRecord.Membership,
+                KafkaGroupRecord.Config,
+                KafkaGroupRecord.Pending,
+                KafkaGroupRecord.Ended {
 
     String group();
 
     /** Removes a committed offset. */
-    record OffsetRemoved(String group, Partition partition) implements StateRecord {}
+    record OffsetRemoved(String group, Partition partition) implements KafkaGroupRecord {}
 
     /**
      * A record of Kafka's group coordinator about members or assignments, in Kafka's own versioned
@@ -24,17 +25,18 @@ public sealed interface StateRecord
      *
      * @param value null to remove the key
      */
-    record Membership(String group, Buffer key, @Nullable Buffer value) implements StateRecord {}
+    record Membership(String group, Buffer key, @Nullable Buffer value)
+            implements KafkaGroupRecord {}
 
     /**
      * One of Kafka's group configs, such as {@code consumer.session.timeout.ms}.
      *
      * @param value null to return to the default
      */
-    record Config(String group, String name, @Nullable String value) implements StateRecord {}
+    record Config(String group, String name, @Nullable String value) implements KafkaGroupRecord {}
 
     /** An offset that takes effect only if its transaction commits. */
-    record Pending(long transaction, CommittedOffset offset) implements StateRecord {
+    record Pending(long transaction, CommittedOffset offset) implements KafkaGroupRecord {
         @Override
         public String group() {
             return offset.group();
@@ -42,7 +44,7 @@ public sealed interface StateRecord
     }
 
     /** Applies or discards the pending offsets of a transaction in all groups, so it names none. */
-    record Ended(long transaction, boolean commits) implements StateRecord {
+    record Ended(long transaction, boolean commits) implements KafkaGroupRecord {
         @Override
         public String group() {
             return "";
