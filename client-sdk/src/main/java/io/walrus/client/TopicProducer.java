@@ -404,7 +404,7 @@ final class TopicProducer {
      * lost race keeps the producer id, since the partition would have to remember each new one.
      */
     private void onConflict(PendingAppend append, OffsetConflictException conflict) {
-        if (conflict.actualOffset() > conflict.expectedOffset()) {
+        if (append.sent() != null && conflict.actualOffset() > conflict.expectedOffset()) {
             numbers.reuse(append.sent());
         } else {
             // The segment keeps refusing these numbers, even when it reaches the expected offset.

@@ -17,6 +17,9 @@ public final class CommandWriter {
     /** The verb, six spaces, an int, two longs and the count of a batch. */
     private static final int NUMBERED_HEAD_BYTES_MAX = 7 + 6 + 10 + 19 + 19 + 6;
 
+    /** One more letter, space and long. */
+    private static final int CONDITIONAL_HEAD_BYTES_MAX = NUMBERED_HEAD_BYTES_MAX + 1 + 1 + 19;
+
     /** The word, two longs and three spaces. */
     private static final int PREFIX_BYTES_MAX = 3 + 19 + 19 + 3;
 
@@ -112,13 +115,15 @@ public final class CommandWriter {
 
     /** All but the entries. */
     private static long headBytesMax(Command command) {
+        int prefix = command instanceof PinnedCommand ? PREFIX_BYTES_MAX : 0;
         if (command.unpinned() instanceof Command.AppendNumbered numbered) {
-            int prefix = command instanceof PinnedCommand ? PREFIX_BYTES_MAX : 0;
             return prefix + NUMBERED_HEAD_BYTES_MAX + (long) numbered.topic().length();
         }
         if (command.unpinned() instanceof RecordCommand.Append records) {
-            int prefix = command instanceof PinnedCommand ? PREFIX_BYTES_MAX : 0;
             return prefix + NUMBERED_HEAD_BYTES_MAX + (long) records.topic().length();
+        }
+        if (command.unpinned() instanceof RecordCommand.AppendIf records) {
+            return prefix + CONDITIONAL_HEAD_BYTES_MAX + (long) records.topic().length();
         }
         if (command instanceof BackupCommand.LoadCompacted compacted) {
             return headBytesMax(compacted.load()) + (" " + compacted.generation()).length();

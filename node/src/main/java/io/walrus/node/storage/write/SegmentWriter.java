@@ -262,12 +262,12 @@ public final class SegmentWriter {
                     refuse(next, "this node does not hold the lease");
                 } else if (next.request.isAfterMarker()) {
                     refuse(next, "the transaction has ended");
-                } else if (next.request.isConditional() && producers.isNext(next)) {
-                    isDone = writeIfAtEnd(next, mayWait);
-                } else if (producers.isNext(next)) {
-                    isDone = write(mayWait ? gather(next) : alone(next), mayWait);
-                } else {
+                } else if (!producers.isNext(next)) {
                     answerNumbered(next);
+                } else if (next.request.isConditional()) {
+                    isDone = writeIfAtEnd(next, mayWait);
+                } else {
+                    isDone = write(mayWait ? gather(next) : alone(next), mayWait);
                 }
                 memory.resize(producers.essentialBytes(), producers.reclaimableBytes());
                 next = mayWait ? queue.poll() : null;

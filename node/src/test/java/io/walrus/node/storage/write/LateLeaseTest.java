@@ -20,6 +20,7 @@ import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -62,6 +63,11 @@ final class LateLeaseTest {
                     public boolean isLate(SegmentId segment, long epoch) {
                         leaseChecks.incrementAndGet();
                         return lease == Lease.LATE;
+                    }
+
+                    @Override
+                    public OptionalLong baseOffsetOf(SegmentId segment) {
+                        return OptionalLong.of(0);
                     }
                 };
         var options =
@@ -120,16 +126,36 @@ final class LateLeaseTest {
         assertThat(writtenWhileTheLeaseEnds().join()).isInstanceOf(AppendOutcome.Unknown.class);
     }
 
-    private CompletableFuture<AppendOutcome> writtenWhileTheLeaseEnds() {
+    @Test
+    void conditionalAppendEndsASegmentWhoseLastWriteIsInDoubt() {
+        CompletableFuture<AppendOutcome> inDoubt = writtenWhileTheLeaseEnds();
+        lease = Lease.LOST;
+        inDoubt.join();
+        lease = Lease.HELD;
+
+        assertThat(append(entry().onlyAt(0)).join()).isInstanceOf(AppendOutcome.NotHere.class);
+        await().until(() -> store.writers().isStopped(SEGMENT));
+    }
+
+    private static AppendRequest entry() {
+        return AppendRequest.of(List.of(ByteBuffer.allocate(10)));
+    }
+
+    private CompletableFuture<AppendOutcome> append(AppendRequest request) {
         var outcome = new CompletableFuture<AppendOutcome>();
         store.writers()
                 .append(
                         SEGMENT,
-                        AppendRequest.of(List.of(ByteBuffer.allocate(10))),
+                        request,
                         ProducerHistory.NONE,
                         new AppendPipeline(),
                         outcome::complete)
                 .run();
+        return outcome;
+    }
+
+    private CompletableFuture<AppendOutcome> writtenWhileTheLeaseEnds() {
+        CompletableFuture<AppendOutcome> outcome = append(entry());
         await().until(() -> store.stats().entriesAppended() == 1);
         lease = Lease.LATE;
         quorum.durable(2, 1);
