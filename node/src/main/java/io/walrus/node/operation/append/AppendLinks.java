@@ -5,6 +5,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.routing.peer.ForwardedAppend;
 import io.walrus.node.routing.peer.Lane;
 import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
@@ -95,6 +96,11 @@ final class AppendLinks {
                     request.isAtomic(),
                     whenDone);
         }
+    }
+
+    /** The text is part of the protocol, because the receiver reads the end from it. */
+    static String refusalOf(String topic, AppendOutcome.WrongOffset wrong) {
+        return RecordCommand.AppendIf.refusal(topic, wrong.expected(), wrong.end());
     }
 
     private static PinnedCommand conditionalOf(

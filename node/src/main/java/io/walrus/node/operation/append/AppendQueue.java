@@ -13,7 +13,6 @@ import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.RecordCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -383,8 +382,7 @@ final class AppendQueue {
         } else if (outcome instanceof AppendOutcome.OldEpoch fenced) {
             failInFlight(append, ErrorCode.OLD_EPOCH, fenced.why());
         } else if (outcome instanceof AppendOutcome.WrongOffset wrong) {
-            String why = RecordCommand.AppendIf.refusal(topic, wrong.expected(), wrong.end());
-            failInFlight(append, ErrorCode.WRONG_OFFSET, why);
+            failInFlight(append, ErrorCode.WRONG_OFFSET, AppendLinks.refusalOf(topic, wrong));
         } else if (outcome instanceof Refused refused) {
             ErrorCode code = refused.diskFull() ? ErrorCode.STORAGE_FULL : ErrorCode.STORAGE_FAILED;
             failInFlight(append, code, refused.why());
