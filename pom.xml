@@ -477,6 +477,19 @@
           <version>3.1.4</version>
         </plugin>
         <plugin>
+          <artifactId>maven-deploy-plugin</artifactId>
+          <version>3.1.4</version>
+        </plugin>
+        <plugin>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.1.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>2.9.1</version>
+        </plugin>
+        <plugin>
           <artifactId>maven-shade-plugin</artifactId>
           <version>3.6.2</version>
         </plugin>
@@ -586,7 +599,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Only "install" makes sources and Javadoc jars, before it installs all. -->
+      <!-- The sources and Javadoc jars are built in the phase "install", which a release runs too. -->
       <plugin>
         <artifactId>maven-source-plugin</artifactId>
         <executions>
@@ -686,7 +699,6 @@
           </plugin>
           <plugin>
             <artifactId>maven-antrun-plugin</artifactId>
-            <version>3.1.0</version>
             <dependencies>
               <dependency>
                 <groupId>com.google.errorprone</groupId>

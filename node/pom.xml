@@ -554,6 +554,41 @@
           </execution>
         </executions>
       </plugin>
+      <!-- Copies the README and the manual, and adapts their links to the layout of the archive. -->
+      <plugin>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>manual</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <property name="manual" location="${project.build.directory}/manual" />
+                <delete dir="${manual}" quiet="true" />
+                <copy file="../README.md" todir="${manual}" />
+                <copy todir="${manual}/docs">
+                  <fileset dir="docs" />
+                </copy>
+                <replace dir="${manual}" includes="**/*.md" encoding="UTF-8">
+                  <replacefilter token="](node/" value="](" />
+                  <replacefilter token="](../../README.md" value="](../README.md" />
+                  <replacefilter token="](../src/main/archive/deploy" value="](../deploy" />
+                  <replacefilter token="](../src/main/archive/walrus" value="](../walrus" />
+                  <replacefilter token="](../src/" value="](../../node/src/" />
+                </replace>
+                <!-- A link to a file that the archive lacks becomes text. -->
+                <replaceregexp match="\[([^\[\]]+)\]\(\.\./\.\./([^)#]+)[^)]*\)" replace="\1 (`\2` in the source tree)"
+                               flags="g" encoding="UTF-8">
+                  <fileset dir="${manual}" includes="**/*.md" />
+                </replaceregexp>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- The archive packs the runnable jar, and so comes behind it. -->
       <plugin>
         <artifactId>maven-assembly-plugin</artifactId>
@@ -593,4 +628,35 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The software bill of materials, for .ci/release. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>bill-of-materials</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <projectType>application</projectType>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <outputFormat>json</outputFormat>
+                  <outputName>walrus-${project.version}.cdx</outputName>
+                  <skipAttach>true</skipAttach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

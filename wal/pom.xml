@@ -152,6 +152,23 @@
 
   <profiles>
     <profile>
+      <!-- A release does not include the jar of test classes. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>simulation</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- As many lives of the log as there is time for: node/docs/testing.md. -->
       <id>soak</id>
       <properties>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What runs from wherever it is unpacked: the jar, the script beside it, and what a server needs to start it. -->
+<!-- The jar with its launcher, the files for deployment, the manual and the example. It runs from any directory. -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
           xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 http://maven.apache.org/xsd/assembly-2.2.0.xsd">
   <id>archive</id>
@@ -41,6 +41,21 @@
     <fileSet>
       <directory>${project.build.directory}/licences/META-INF/licenses</directory>
       <outputDirectory>licenses</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <fileSet>
+      <directory>${project.build.directory}/manual</directory>
+      <outputDirectory />
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <fileSet>
+      <directory>examples</directory>
+      <outputDirectory>examples</outputDirectory>
+      <includes>
+        <include>README.md</include>
+        <include>pom.xml</include>
+        <include>src/**</include>
+      </includes>
       <fileMode>0644</fileMode>
     </fileSet>
   </fileSets>

@@ -1,5 +1,6 @@
 package io.walrus.it.docs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -32,13 +33,32 @@ class LinksTest {
 
     @Test
     void everyRelativeLinkResolves() throws IOException {
-        List<Path> pages = pages();
+        assertLinksResolve(ROOT, "node/docs");
+    }
+
+    @Test
+    void everyRelativeLinkInTheArchiveResolves(@TempDir Path dir) throws Exception {
+        String name = "walrus-" + System.getProperty("walrus.version");
+        Path archive = ROOT.resolve("node/target/" + name + ".tar.gz");
+        assertThat(archive).as("run mvn verify, which builds the archive first").exists();
+        Process tar =
+                new ProcessBuilder("tar", "-xzf", archive.toString(), "-C", dir.toString())
+                        .redirectErrorStream(true)
+                        .start();
+        String output = new String(tar.getInputStream().readAllBytes(), UTF_8);
+        assertThat(tar.waitFor()).as(output).isZero();
+
+        assertLinksResolve(dir.resolve(name), "docs");
+    }
+
+    private static void assertLinksResolve(Path root, String manual) throws IOException {
+        List<Path> pages = pages(root);
         assertThat(pages)
-                .contains(ROOT.resolve("README.md"), ROOT.resolve("node/docs/concepts.md"));
+                .contains(root.resolve("README.md"), root.resolve(manual).resolve("concepts.md"));
 
         var broken = new ArrayList<String>();
         for (Path page : pages) {
-            brokenLinks(page).forEach(link -> broken.add(ROOT.relativize(page) + ": " + link));
+            brokenLinks(page).forEach(link -> broken.add(root.relativize(page) + ": " + link));
         }
         assertThat(broken).as("links to a missing file or heading").isEmpty();
     }
@@ -101,15 +121,15 @@ class LinksTest {
         return CODE_BLOCK.matcher(Files.readString(page)).replaceAll("");
     }
 
-    private static List<Path> pages() throws IOException {
+    private static List<Path> pages(Path root) throws IOException {
         var pages = new ArrayList<Path>();
         Files.walkFileTree(
-                ROOT,
+                root,
                 new SimpleFileVisitor<>() {
                     @Override
                     public FileVisitResult preVisitDirectory(
                             Path dir, BasicFileAttributes ignored) {
-                        return !dir.equals(ROOT) && SKIPPED.contains(dir.getFileName().toString())
+                        return !dir.equals(root) && SKIPPED.contains(dir.getFileName().toString())
                                 ? FileVisitResult.SKIP_SUBTREE
                                 : FileVisitResult.CONTINUE;
                     }
