@@ -28,10 +28,11 @@
     <module>client-sdk</module>
     <module>node</module>
     <module>node/bom</module>
+    <module>node/examples</module>
     <module>integration-tests</module>
   </modules>
 
-  <!-- The one place for versions. -->
+  <!-- The one place for versions, apart from the standalone POM in node/examples. -->
   <properties>
     <!-- Modules with @Fuzzed methods say false. -->
     <fuzz.skip>true</fuzz.skip>
@@ -572,6 +573,12 @@
         <version>3.11.0</version>
         <configuration>
           <java>
+            <includes>
+              <include>src/main/java/**/*.java</include>
+              <include>src/test/java/**/*.java</include>
+              <!-- The example does not inherit from this POM, so it is formatted and linted with the node. -->
+              <include>examples/src/*/java/**/*.java</include>
+            </includes>
             <googleJavaFormat>
               <version>${googleJavaFormat.version}</version>
               <style>AOSP</style>
@@ -726,7 +733,8 @@
                     <delete dir="${classes}" quiet="true" />
                     <touch file="${classes}/findings.txt" mkdirs="true" verbose="false" />
                     <javac srcdir="${root}" sourcepath="" destdir="${classes}" classpathref="maven.test.classpath"
-                           includes="${module}/src/*/java/**/*.java" excludes="${lint.excludes}"
+                           includes="${module}/src/*/java/**/*.java,${module}/examples/src/*/java/**/*.java"
+                           excludes="${lint.excludes}"
                            excludesfile="${root}/.mvn/lint-exempt.txt" release="${maven.compiler.release}"
                            encoding="UTF-8" debug="true" includeantruntime="false" createMissingPackageInfoClass="false"
                            failonerror="false" errorProperty="failed">

@@ -579,7 +579,10 @@
                   <replacefilter token="](../src/main/archive/walrus" value="](../walrus" />
                   <replacefilter token="](../src/" value="](../../node/src/" />
                 </replace>
-                <!-- A link to a file that the archive lacks becomes text. -->
+                <!-- A link to a file that the archive lacks becomes text, which names the file once. -->
+                <replaceregexp match="\[`([^`]+)`\]\(\.\./\.\./\1\)" replace="`\1` in the source tree" flags="g" encoding="UTF-8">
+                  <fileset dir="${manual}" includes="**/*.md" />
+                </replaceregexp>
                 <replaceregexp match="\[([^\[\]]+)\]\(\.\./\.\./([^)#]+)[^)]*\)" replace="\1 (`\2` in the source tree)"
                                flags="g" encoding="UTF-8">
                   <fileset dir="${manual}" includes="**/*.md" />
@@ -630,6 +633,17 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- The linter compiles the example with this module's class path. -->
+      <id>lint</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.vertx</groupId>
+          <artifactId>vertx-web</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
     <profile>
       <!-- The software bill of materials, for .ci/release. -->
       <id>release</id>

@@ -18,7 +18,13 @@ class SourceRulesTest {
 
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
     private static final List<String> MODULES =
-            List.of("wal", "raft-metadata", "client-sdk", "node", "integration-tests");
+            List.of(
+                    "wal",
+                    "raft-metadata",
+                    "client-sdk",
+                    "node",
+                    "node/examples",
+                    "integration-tests");
 
     private static final Pattern SLEEP =
             Pattern.compile(

@@ -1,2 +1,0 @@
-/** Examples that the documentation names: compiled, run and tested with the build. */
-package io.walrus.it.example;

@@ -1,0 +1,52 @@
+package io.walrus.example;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.vertx.core.Future;
+import io.vertx.ext.web.handler.HttpException;
+import io.walrus.client.Codec;
+import io.walrus.client.TypedTopic;
+import io.walrus.client.WalrusClient;
+import io.walrus.node.junit.WalrusExtension;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+@Timeout(120)
+@ExtendWith(WalrusExtension.class)
+class OrdersTest {
+
+    private static final int ORDERS = 10;
+
+    @Test
+    void racingInstancesNeverBothShipAndCancelAnOrder(WalrusClient client) {
+        TypedTopic<String, OrderEvent> events =
+                client.topic("events", Codec.string(), Codec.json(OrderEvent.class));
+        client.register(events.name()).await();
+
+        // Each command gets a new instance, which knows only what it reads from the topic.
+        for (int number = 0; number < ORDERS; number++) {
+            String order = "order-" + number;
+            new Orders(events).place(order, "tea", 1).await();
+
+            Future<Integer> shipped = statusOf(new Orders(events).ship(order));
+            Future<Integer> cancelled = statusOf(new Orders(events).cancel(order));
+
+            assertEquals(
+                    List.of(200, 409),
+                    Stream.of(shipped.await(), cancelled.await()).sorted().toList());
+        }
+        assertEquals(2 * ORDERS, client.offsets(events.name()).await().end());
+    }
+
+    private static Future<Integer> statusOf(Future<OrderEvent> command) {
+        return command.map(200)
+                .recover(
+                        failure ->
+                                failure instanceof HttpException refusal
+                                        ? Future.succeededFuture(refusal.getStatusCode())
+                                        : Future.failedFuture(failure));
+    }
+}
