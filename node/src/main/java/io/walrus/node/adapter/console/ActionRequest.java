@@ -7,6 +7,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.Place;
+import io.walrus.client.TopicGroup;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.metadata.TopicMetadata;
@@ -86,8 +87,7 @@ final class ActionRequest {
 
     Future<JsonObject> perform(Action action) {
         if (body.number("topicId") != topic.id()) {
-            throw new RequestRefused(
-                    409, "the topic was deleted and created again; preview the action again");
+            throw createdAgain("topic");
         }
         Future<String> done =
                 switch (action) {
@@ -127,9 +127,11 @@ final class ActionRequest {
                     "This key normally belongs to %s, so its records may be read out of order."
                             .formatted(nameOf(usual)));
         }
-        if (key != null && TopicSettings.isCompactionEnabled(topic.settings())) {
+        if (TopicSettings.isCompactionEnabled(topic.settings())) {
             sentences.add(
-                    "The topic is compacted, so this record will replace the key's current value.");
+                    key == null
+                            ? "The topic is compacted, and compaction never removes a record without a key."
+                            : "The topic is compacted, so this record will replace the key's current value.");
         }
         return previewOf(sentences, body.json().copy().put("partition", partition.partition()));
     }
@@ -220,7 +222,7 @@ final class ActionRequest {
                                 .formatted(entries(counts.entries())));
         sentences.add(
                 counts.keptEntries() == 0
-                        ? "Only new entries will be delivered."
+                        ? "Only entries that arrive after this preview will be delivered, including any that workers finish before you confirm."
                         : "%s will be delivered, including any that workers have already finished."
                                 .formatted(entries(counts.keptEntries())));
         sentences.add("The group's progress will be discarded. This cannot be undone.");
@@ -281,13 +283,20 @@ final class ActionRequest {
                 List.of(
                         "%s of %s will be redelivered to group %s, along with any that are added before the redrive ends."
                                 .formatted(letters(group.deadLetters()), topic.name(), group()),
+                        "Those that retention has removed from the dead-letter topic cannot be redelivered.",
                         "Delivery counts will be reset. An entry that keeps failing will become a dead letter again."),
-                JsonObject.of("group", group()));
+                JsonObject.of("group", group(), "groupId", group.groupId()));
     }
 
     private Future<String> redrive() {
-        return client.group(topic.name(), group())
-                .redrive()
+        long groupId = body.number("groupId");
+        TopicGroup group = client.group(topic.name(), group());
+        return group.report()
+                .compose(
+                        now ->
+                                now.groupId() == groupId
+                                        ? group.redrive()
+                                        : Future.failedFuture(createdAgain("group")))
                 .map(
                         count ->
                                 "Returned %s of %s to group %s."
@@ -319,6 +328,11 @@ final class ActionRequest {
                     default -> Browse.statusOf(code);
                 },
                 message);
+    }
+
+    private static RequestRefused createdAgain(String what) {
+        return new RequestRefused(
+                409, "the " + what + " was deleted and created again; preview the action again");
     }
 
     private JsonObject previewOf(List<String> sentences, JsonObject request) {

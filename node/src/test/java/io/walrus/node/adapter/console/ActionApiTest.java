@@ -3,6 +3,7 @@ package io.walrus.node.adapter.console;
 import static io.walrus.node.adapter.console.ActionNode.READER;
 import static io.walrus.node.adapter.console.ActionNode.ROOT;
 import static io.walrus.node.adapter.console.ActionNode.WRITER;
+import static io.walrus.node.adapter.console.ActionNode.runOn;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
@@ -11,6 +12,8 @@ import static org.awaitility.Awaitility.await;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.NodeFixture;
+import io.walrus.node.ThreeNodes;
+import io.walrus.node.WalrusNode;
 import io.walrus.node.security.access.NewToken;
 import io.walrus.protocol.Partitioner;
 import java.io.IOException;
@@ -73,7 +76,8 @@ final class ActionApiTest {
     void moveSkipsOnlyWhatItsPreviewCounted() {
         node.create("skip");
         JsonObject preview = preview("move", "{'topic':'skip','group':'g','to':'end'}");
-        assertThat(preview.encode()).contains("Up to 3 entries will be skipped", "Only new");
+        assertThat(preview.encode())
+                .contains("Up to 3 entries will be skipped", "after this preview");
         node.run("ROLL skip", "PUT skip@1 later");
         assertThat(node.count("skip", "waiting")).isEqualTo(4);
         expect(confirm("move", preview), 200, "2 partitions of skip");
@@ -109,6 +113,58 @@ final class ActionApiTest {
         node.failPartitionZero("failing");
         expect(confirm("redrive", preview("redrive", body)), 200, "Returned 2 dead letters");
         assertThat(node.count("failing", "waiting")).isEqualTo(3);
+    }
+
+    @Test
+    void redriveDoesNotApplyToAGroupThatWasCreatedAgain() {
+        node.create("replaced");
+        node.failPartitionZero("replaced");
+        JsonObject preview = preview("redrive", "{'topic':'replaced','group':'g'}");
+        node.run("GROUPDEL replaced g", "GROUPSET replaced g 1 0 1 dead");
+        node.failPartitionZero("replaced");
+        expect(confirm("redrive", preview), 409, "group was deleted and created again");
+        assertThat(node.count("replaced", "dead_letters")).isEqualTo(2);
+    }
+
+    @Test
+    void appendToACompactedTopicIsPreviewedWithAndWithoutAKey() {
+        node.run("REGISTER prices", "CONFIG prices cleanup.policy=compact");
+        expect(
+                post("append/preview", "{'topic':'prices','key':'tea','value':'3'}"),
+                200,
+                "will replace");
+        expect(post("append/preview", "{'topic':'prices','value':'3'}"), 200, "never removes");
+    }
+
+    @Test
+    void nodeThatLeadsNothingForwardsEachAction() throws IOException {
+        Path home = dir.resolve("three");
+        try (ThreeNodes nodes =
+                ThreeNodes.start(home.resolve("nodes"), ActionNode.options(home, 120_000))) {
+            WalrusNode drained = nodes.node(1);
+            runOn(drained, "DRAIN", "PARTS far 2", "PUT far@0 a", "GROUPSET far g 1 0 1 dead");
+            assertThat(runOn(drained, "STATE far@1")).containsPattern("\"leader_node\":[23]");
+
+            expect(
+                    perform(drained, "append", "{'topic':'far','partition':1,'value':'b'}"),
+                    200,
+                    "far@1 at offset 0");
+            await().until(
+                            () ->
+                                    runOn(drained, "TAKE far@1 g 1 65536 1 0", "GROUP far g")
+                                            .contains("\"dead_letters\":1,"));
+            expect(
+                    perform(drained, "redrive", "{'topic':'far','group':'g'}"),
+                    200,
+                    "Returned 1 dead letter");
+            assertThat(runOn(nodes.node(2), "GROUP far g")).contains("\"waiting\":2,");
+
+            expect(
+                    perform(drained, "move", "{'topic':'far','group':'g','to':'end'}"),
+                    200,
+                    "2 partitions");
+            assertThat(runOn(nodes.node(3), "GROUP far g")).contains("\"waiting\":0,");
+        }
     }
 
     @ParameterizedTest
@@ -322,6 +378,19 @@ final class ActionApiTest {
     private static HttpResponse<String> confirm(
             String action, JsonObject preview, String... headers) {
         return post(action, preview.getJsonObject("request").encode(), headers);
+    }
+
+    /** Previews an action on another node, and confirms it there. */
+    private static HttpResponse<String> perform(WalrusNode target, String action, String body) {
+        String path = ActionApi.PATH + action;
+        HttpResponse<String> preview =
+                send(target.httpPort(), "POST", path + "/preview", body.replace('\'', '"'));
+        expect(preview, 200, "consequences");
+        return send(
+                target.httpPort(),
+                "POST",
+                path,
+                new JsonObject(preview.body()).getJsonObject("request").encode());
     }
 
     private static void expect(HttpResponse<String> response, int status, String text) {

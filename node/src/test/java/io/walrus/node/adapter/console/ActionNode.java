@@ -5,12 +5,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.NodeFixture;
+import io.walrus.node.NodeOptions;
 import io.walrus.node.RawClient;
+import io.walrus.node.WalrusNode;
 import io.walrus.node.security.access.NewToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** A node with tokens, for the tests of the console's actions. */
 final class ActionNode implements AutoCloseable {
@@ -24,6 +27,11 @@ final class ActionNode implements AutoCloseable {
     private final NodeFixture node;
 
     ActionNode(Path dir, int requestMillis) throws IOException {
+        node = NodeFixture.start(dir.resolve("node"), options(dir, requestMillis));
+    }
+
+    /** Writes the tokens file, and returns the options of a node that uses it. */
+    static Consumer<NodeOptions.Draft> options(Path dir, int requestMillis) throws IOException {
         Path tokens =
                 Files.writeString(
                         Files.createDirectories(dir).resolve("tokens.json"),
@@ -34,15 +42,12 @@ final class ActionNode implements AutoCloseable {
                                         READER.entry(),
                                         KEEPER.entry())
                                 + "}");
-        node =
-                NodeFixture.start(
-                        dir.resolve("node"),
-                        draft -> {
-                            draft.httpPort = 0;
-                            draft.httpRequestMillis = requestMillis;
-                            draft.tokensFile = tokens.toString();
-                            draft.clusterSecret = "s";
-                        });
+        return draft -> {
+            draft.httpPort = 0;
+            draft.httpRequestMillis = requestMillis;
+            draft.tokensFile = tokens.toString();
+            draft.clusterSecret = "s";
+        };
     }
 
     int port() {
@@ -75,7 +80,11 @@ final class ActionNode implements AutoCloseable {
 
     /** Returns the last reply. */
     String run(String... requests) {
-        try (RawClient client = node.connect()) {
+        return runOn(node.node(), requests);
+    }
+
+    static String runOn(WalrusNode target, String... requests) {
+        try (RawClient client = RawClient.connect(target.clientPort())) {
             String reply = client.ask("AUTH " + ROOT.token());
             for (String request : requests) {
                 reply = client.ask(request);
