@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Restores the offsets of Kafka groups in single topics. All topics share the offsets topic, so its
@@ -67,13 +68,41 @@ final class KafkaOffsetsRestore {
 
     /**
      * Must precede the end of the restore, so that no consumer finds a topic without its offsets.
+     *
+     * @param isUpgraded whether the cluster is at feature level 10 or higher
      */
-    void run(BackupManifest snapshot) throws IOException {
+    void run(BackupManifest snapshot, boolean isUpgraded) throws IOException {
         for (Part part : snapshot.partitions()) {
             if (part.topic().equals(TopicStates.OFFSETS_TOPIC)) {
-                calls.forEach(changesOf(read(part)), this::send);
+                Collection<CommittedOffset> offsets = read(part);
+                calls.forEach(
+                        changesOf(isUpgraded ? offsets : withoutRenamed(offsets)), this::send);
             }
         }
+    }
+
+    /**
+     * Below level 10, an offset under a new name would lock the group's consumers out unless they
+     * may read that name.
+     */
+    private List<CommittedOffset> withoutRenamed(Collection<CommittedOffset> offsets) {
+        var kept = new ArrayList<CommittedOffset>();
+        var skipped = new TreeSet<String>();
+        for (CommittedOffset one : offsets) {
+            if (Objects.requireNonNull(restored.get(one.topicId()))
+                    .topic()
+                    .equals(one.partition().topic())) {
+                kept.add(one);
+            } else {
+                skipped.add(one.group());
+            }
+        }
+        for (String group : skipped) {
+            warn(
+                    "the offsets of Kafka group %s were not restored, because a new topic name requires 'walrus cluster upgrade'"
+                            .formatted(group));
+        }
+        return kept;
     }
 
     /** Like a coordinator, this uses the newest segment that has a complete state. */

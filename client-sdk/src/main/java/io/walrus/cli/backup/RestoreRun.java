@@ -409,7 +409,9 @@ final class RestoreRun {
         for (int at = 0; at < selected.size(); at++) {
             byOldId.put(selected.get(at).id(), renamed.get(at));
         }
-        new KafkaOffsetsRestore(calls, limit, store, streams, byOldId).run(snapshot);
+        // Compression is allowed from level 10 on.
+        new KafkaOffsetsRestore(calls, limit, store, streams, byOldId)
+                .run(snapshot, allowsCompression);
     }
 
     /** A repeated request is refused if the first one succeeded, so the cluster's state decides. */

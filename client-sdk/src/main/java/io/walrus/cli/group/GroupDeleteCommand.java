@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
         description = "Delete a group and its progress. The topic and the dead letters are kept.",
         footer = {
             "",
-            "A Kafka consumer group must have no members, and keeps its offsets in other topics."
+            "To delete a Kafka consumer group, add --kafka. It must have no members, and keeps its offsets in other topics."
         })
 final class GroupDeleteCommand extends ServerCommand implements Runnable {
 
@@ -27,17 +27,22 @@ final class GroupDeleteCommand extends ServerCommand implements Runnable {
 
     @Override
     public void run() {
-        group.checkTopic(commandLine());
+        if (kafka.isGiven()) {
+            group.checkTopic(commandLine());
+        } else {
+            group.check(commandLine());
+        }
         if (!isMeant) {
             throw usageError("this permanently deletes " + group + "; add --yes to confirm");
         }
         ServerConnection connection = connect();
-        kafka.find(commandLine(), connection, group)
-                .ifPresentOrElse(found -> found.delete(root()), () -> deleteWorkQueue(connection));
-    }
-
-    private void deleteWorkQueue(ServerConnection connection) {
-        ServerConnection.await(group.in(connection).delete());
+        // Without the option, a repeated deletion of a work queue must spare a Kafka group of its
+        // name.
+        if (kafka.isGiven()) {
+            KafkaOption.require(connection, group).delete(root());
+            return;
+        }
+        KafkaOption.awaitWorkQueue(connection, group, group.in(connection).delete());
         root().note("OK");
     }
 }

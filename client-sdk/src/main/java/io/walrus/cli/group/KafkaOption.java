@@ -24,22 +24,31 @@ final class KafkaOption {
                     "Select the Kafka consumer group, even if the topic has a work queue of the same name.")
     private boolean isGiven;
 
+    boolean isGiven() {
+        return isGiven;
+    }
+
     /** Returns the Kafka group, or nothing if the command is about a work queue. */
     Optional<KafkaGroupAdmin> find(
             CommandLine command, ServerConnection connection, GroupName group) {
-        if (isGiven
-                ? isKafkaGroup(connection, group, Set.of())
-                : isOnlyKafkaGroup(connection, group)) {
+        if (isGiven) {
+            return Optional.of(require(connection, group));
+        }
+        if (isOnlyKafkaGroup(connection, group, KafkaGroups.NOT_OFFERED)) {
             return Optional.of(new KafkaGroupAdmin(connection, group));
         }
-        if (isGiven) {
+        group.check(command);
+        return Optional.empty();
+    }
+
+    static KafkaGroupAdmin require(ServerConnection connection, GroupName group) {
+        if (!isKafkaGroup(connection, group, Set.of())) {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "ERR NO_GROUP topic %s has no Kafka group %s; 'walrus group list' shows the groups"
                             .formatted(group.topic(), group.name()));
         }
-        group.check(command);
-        return Optional.empty();
+        return new KafkaGroupAdmin(connection, group);
     }
 
     /**
@@ -49,20 +58,23 @@ final class KafkaOption {
         try {
             return ServerConnection.await(request);
         } catch (CliFailure failure) {
-            if (failure.exitCode() == ExitCode.REFUSED && isOnlyKafkaGroup(connection, group)) {
+            // An error from a Kafka coordinator must not replace the original failure.
+            if (failure.exitCode() == ExitCode.REFUSED
+                    && isOnlyKafkaGroup(connection, group, Set.of(ErrorCode.values()))) {
                 throw new CliFailure(
                         ExitCode.REFUSED,
-                        "ERR NO_GROUP expected a work queue, but %s is a Kafka consumer group; you can show, move or delete it"
+                        "ERR NO_GROUP expected a work queue, but %s is a Kafka consumer group; you can show or move it, or delete it with --kafka"
                                 .formatted(group));
             }
             throw failure;
         }
     }
 
-    private static boolean isOnlyKafkaGroup(ServerConnection connection, GroupName group) {
+    private static boolean isOnlyKafkaGroup(
+            ServerConnection connection, GroupName group, Set<ErrorCode> ignored) {
         return connection.ask(new GroupCommand.Names(group.topic())) instanceof Reply.Json names
                 && !new JsonArray(names.text()).contains(group.name())
-                && isKafkaGroup(connection, group, KafkaGroups.NOT_OFFERED);
+                && isKafkaGroup(connection, group, ignored);
     }
 
     private static boolean isKafkaGroup(

@@ -151,11 +151,7 @@ class GroupCommandsTest extends CliAtServer {
 
     @Test
     void deleteWantsAYesAndAWrongNameIsAUsageError() {
-        useServerWithoutPreviews(
-                request ->
-                        request instanceof GroupCommand.Names
-                                ? new Reply.Json("[\"g\"]")
-                                : Reply.ok());
+        useServerWithoutPreviews(request -> Reply.ok());
 
         assertThat(run("group", "delete", "t", "g").err()).contains("--yes");
         assertThat(run("group", "delete", "t", "g", "--yes").exitCode()).isZero();

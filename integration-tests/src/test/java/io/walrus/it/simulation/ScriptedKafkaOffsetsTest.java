@@ -11,8 +11,12 @@ import io.walrus.internal.OffsetsChange;
 import io.walrus.internal.OffsetsChange.Action;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
+import io.walrus.node.operation.kafkagroup.OffsetsState;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.KafkaCommand;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.nio.file.Path;
@@ -20,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
@@ -74,6 +79,10 @@ final class ScriptedKafkaOffsetsTest {
         run(
                 () -> {
                     group("create orders group", 0);
+                    group("delete orders group --yes", 0);
+                    assertThat(group("delete orders group --yes", 1))
+                            .contains("NO_GROUP", "--kafka");
+                    group("create orders group", 0);
                     group("move orders group end --yes", 0);
                     assertThat(offset(TOPIC)).isEqualTo(2);
 
@@ -84,7 +93,7 @@ final class ScriptedKafkaOffsetsTest {
                     assertThat(group("delete orders group --kafka --yes", 1))
                             .contains("no Kafka group");
 
-                    group("delete other group --yes", 0);
+                    group("delete other group --kafka --yes", 0);
                     assertThat(
                                     call(
                                                     new ListGroupsRequestData(),
@@ -126,18 +135,20 @@ final class ScriptedKafkaOffsetsTest {
         run(
                 () -> {
                     sendInTransaction(3);
-                    assertThat(group("delete orders group --yes", 1)).contains("open transaction");
+                    assertThat(group("delete orders group --kafka --yes", 1))
+                            .contains("open transaction");
                     kafka.end(false, 3);
                     heartbeat(0);
                     failOver();
 
                     assertThat(group("move orders group end --yes", 1))
                             .contains("has live members");
-                    assertThat(group("delete orders group --yes", 1)).contains("has live members");
+                    assertThat(group("delete orders group --kafka --yes", 1))
+                            .contains("has live members");
                     assertThat(offset(TOPIC)).isEqualTo(2);
 
                     heartbeat(-1);
-                    group("delete orders group --yes", 0);
+                    group("delete orders group --kafka --yes", 0);
                 });
     }
 
@@ -180,6 +191,28 @@ final class ScriptedKafkaOffsetsTest {
     }
 
     @Test
+    void interruptedRestoreLeavesNoOffsetsIfAbortedAndAllIfResumed() {
+        run(
+                () -> {
+                    var copy = new Partition("copy", 0);
+                    script.backUp(dir);
+                    interruptRestore();
+                    assertThat(storedState().offset(GROUP, copy)).isPresent();
+                    script.clients.await(
+                            BlockingClient.start(script.clients, BackupCommands::abortRestore));
+                    time.runFor(500);
+                    assertThat(storedState().offset(GROUP, copy)).isEmpty();
+
+                    interruptRestore();
+                    failOver();
+                    assertThat(offset("copy")).isEqualTo(-1);
+                    assertThat(restoreAsCopy(command -> false).isDone()).isTrue();
+                    assertThat(offset("copy")).isEqualTo(2);
+                    assertThat(topicsThatNeedRights()).containsOnly(TOPIC, "other");
+                });
+    }
+
+    @Test
     void clusterWithoutKafkaPortsGetsOnlyTheOffsetsOfCommittedTransactions() {
         run(
                 () -> {
@@ -197,8 +230,13 @@ final class ScriptedKafkaOffsetsTest {
                 target -> {
                     script = target;
                     target.cluster.levels.upgrade(FeatureLevel.RECOVERY);
-                    restoreAsCopy();
+                    assertThat(restoreAsCopy(command -> false).messages())
+                            .contains("not restored", "walrus cluster upgrade");
                     assertThat(target.clients.insist(new RecordCommand.Commits("copy")))
+                            .isEqualTo(new Reply.Json("{}"));
+
+                    target.deleteAndRestore(dir);
+                    assertThat(target.clients.insist(new RecordCommand.Commits(TOPIC)))
                             .isEqualTo(new Reply.Json("{\"group\":1}"));
                 });
     }
@@ -234,11 +272,29 @@ final class ScriptedKafkaOffsetsTest {
     }
 
     private void restoreAsCopy() {
-        var restore =
+        assertThat(restoreAsCopy(command -> false)).isEqualTo(new BackupCommands.Result(1, ""));
+    }
+
+    private BackupCommands.Result restoreAsCopy(Predicate<Command> isRefused) {
+        Future<Reply> refusal =
+                Future.succeededFuture(new Reply.Err(ErrorCode.FORBIDDEN, "revoked"));
+        return script.clients.await(
                 BlockingClient.start(
                         script.clients,
-                        link -> new BackupCommands(dir).restore(link, 1, Map.of(TOPIC, "copy")));
-        assertThat(script.clients.await(restore)).isEqualTo(new BackupCommands.Result(1, ""));
+                        command ->
+                                isRefused.test(command)
+                                        ? refusal
+                                        : script.clients.connect().send(command),
+                        link -> new BackupCommands(dir).restore(link, 1, Map.of(TOPIC, "copy"))));
+    }
+
+    /** Stops a restore after it has stored the offsets. */
+    private void interruptRestore() {
+        Predicate<Command> isLast =
+                command ->
+                        command instanceof BackupCommand.Restore restore
+                                && restore.step().toString().contains("\"finish\"");
+        assertThat(restoreAsCopy(isLast).messages()).contains("The restore is unfinished");
     }
 
     private String change(Action action, long topicId, String group, int partition) {
@@ -260,9 +316,13 @@ final class ScriptedKafkaOffsetsTest {
     }
 
     private Set<String> topicsThatNeedRights() {
+        return storedState().topicsOf(GROUP);
+    }
+
+    private OffsetsState storedState() {
         Node node = script.cluster.machine(kafka.groupCoordinator()).running().orElseThrow();
         var stored = node.plane().committedOffsets().stored(CoordinatorTopic.indexOf(GROUP));
-        return script.clients.await(Future.fromCompletionStage(stored)).state().topicsOf(GROUP);
+        return script.clients.await(Future.fromCompletionStage(stored)).state();
     }
 
     private void sendInTransaction(long offset) {

@@ -3,6 +3,7 @@ package io.walrus.node.adapter.kafka.group;
 import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.internal.OffsetsChange;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
@@ -284,11 +285,15 @@ final class Coordinators implements AutoCloseable {
         if (isClosed || change.view().version() <= image().version()) {
             return;
         }
+        Optional<PendingRestore> restore = image().view().restore();
         TopicImage.Delta delta = image().deltaTo(change);
         var next = new TopicImage(change.view(), topics);
         image = next;
         if (!delta.isEmpty()) {
             shards.values().forEach(shard -> shard.onTopicsChanged(delta, next));
+        }
+        if (restore.isPresent() && change.view().restore().isEmpty()) {
+            shards.values().forEach(shard -> shard.onRestoreEnded(restore.get(), next));
         }
     }
 

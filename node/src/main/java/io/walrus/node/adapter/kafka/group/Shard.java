@@ -2,6 +2,7 @@ package io.walrus.node.adapter.kafka.group;
 
 import io.walrus.internal.CommittedOffset;
 import io.walrus.internal.KafkaGroupRecord;
+import io.walrus.metadata.PendingRestore;
 import io.walrus.node.adapter.kafka.api.KafkaTransactions;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
@@ -361,6 +362,22 @@ final class Shard {
                         .toList();
         if (!deleted.isEmpty()) {
             store(kafka.onTopicsDeleted(deleted));
+        }
+    }
+
+    /** Removes the offsets of an aborted restore, whose topics have never appeared in an image. */
+    void onRestoreEnded(PendingRestore restore, TopicImage next) {
+        List<CoordinatorRecord> removals =
+                offsets.state().records().stream()
+                        .filter(
+                                record ->
+                                        record instanceof CommittedOffset one
+                                                && restore.reserves(one.topicId()))
+                        .flatMap(record -> removal(record, next, Set.of()).stream())
+                        .map(removed -> KafkaRecords.toKafka(removed, next::idOf))
+                        .toList();
+        if (!isUnloaded && !removals.isEmpty()) {
+            store(new CoordinatorResult<>(removals));
         }
     }
 
