@@ -2,9 +2,11 @@ package io.walrus.node.client;
 
 import static io.walrus.node.NodeFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.walrus.client.BlockingClient;
 import io.walrus.client.Compression;
 import io.walrus.client.OffsetConflictException;
 import io.walrus.client.WalrusClient;
@@ -16,10 +18,13 @@ import io.walrus.node.ThreeNodes;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.TopicRecord;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -120,6 +125,26 @@ final class ConditionalAppendTest {
                 .isEqualTo("expected 1, found 0");
         await(other.appendRecords("ahead", ONE));
         assertThat(await(client.appendIfAt("ahead", 1, ONE))).isEqualTo(2);
+    }
+
+    @Test
+    void compactionKeepsTheEndForABlockingWriter() {
+        cli("topic create latest --compact --min-dirty-ratio 0", "").succeeded();
+        WalrusClient client = client(nodes.node(1).clientPort());
+        BlockingClient writer = client.blocking();
+        assertThat(writer.appendIfAt("latest", 0, Collections.nCopies(3, ONE.get(0)))).isEqualTo(3);
+        await(client.send(new Command.Roll("latest")));
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .untilAsserted(
+                        () ->
+                                assertThat(cli("topic list", "").out())
+                                        .containsPattern("\nlatest +\\d+ +\\d+ +1 "));
+
+        assertThatThrownBy(() -> writer.appendIfAt("latest", 1, ONE))
+                .extracting(ConditionalAppendTest::describe)
+                .isEqualTo("expected 1, found 3");
+        assertThat(writer.appendIfAt("latest", 3, ONE)).isEqualTo(4);
     }
 
     @Test

@@ -11,6 +11,8 @@ import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.security.access.NewToken;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionCommand;
@@ -103,6 +105,20 @@ final class TransactionRightsTest {
         assertThat(gate.refusal(append("till2", "orders"))).isPresent();
         assertThat(gate.refusal(append("till", "till"))).isPresent();
         assertThat(gate.visible()).rejects("till");
+    }
+
+    @Test
+    void conditionalAppendNeedsTheRightToWriteItsTopic() {
+        NewToken token = NewToken.of("clerk", ALL, List.of("orders"), NONE);
+        var gate = new AccessGate(() -> AccessRules.parse("{\"tokens\":[" + token.entry() + "]}"));
+        gate.introduce(token.token());
+        var records = List.of(RecordFormat.encode(TopicRecord.of("key", "value")));
+        var forbidden = new RecordCommand.AppendIf("salaries@0", 0, 0, 0, 0, records);
+
+        assertThat(gate.refusal(new RecordCommand.AppendIf("orders", 0, 0, 0, 0, records)))
+                .isEmpty();
+        assertThat(gate.refusal(forbidden)).isPresent();
+        assertThat(gate.refusal(new PinnedCommand(0, 0, forbidden))).isPresent();
     }
 
     @Test

@@ -78,6 +78,9 @@ public final class SegmentWriter {
     /** Completes when all outcomes so far were reported, in order; replaced by the drain only. */
     private CompletionStage<Void> reported = CompletableFuture.completedFuture(null);
 
+    /** The end of the last write that reached its quorum while this node had no lease. */
+    private volatile long inDoubtEnd;
+
     /** Gathered by a thread that must not wait, for which the engine had to; used by the drain. */
     private WriteBatch unwritten;
 
@@ -380,7 +383,7 @@ public final class SegmentWriter {
             return false;
         }
         if (acked.get() < count) {
-            // Only a later write or a seal settles these entries, and no write may ever match.
+            // A seal must settle these entries, since a resend or another write may never come.
             endEarly();
             return false;
         }
@@ -430,6 +433,11 @@ public final class SegmentWriter {
         long offset = producers.offsetOf(first);
         if (offset < 0 || !mayWrite()) {
             return new Unknown("the outcome of the first attempt is unknown");
+        }
+        if (acked.get() < inDoubtEnd) {
+            // The lease is back, and readers must see what the sender is told was stored.
+            acked.accumulateAndGet(inDoubtEnd, Math::max);
+            listeners.call(whenAcked);
         }
         return repeated(append, segment, offset, producers.inARow(first, append.request.count()));
     }
@@ -592,12 +600,13 @@ public final class SegmentWriter {
     }
 
     /**
-     * The only place that acknowledges entries: they are durable on enough copies, and this node
-     * still leads the segment.
+     * Acknowledges entries that are durable on enough copies, if this node still leads the segment.
+     * Otherwise, a later write or a {@linkplain #known resend} may do so.
      */
     private void acknowledge(WriteBatch write, long firstOffset) {
         write.stored(firstOffset);
         if (!quorum.isSealedBehind(firstOffset + write.size()) && !mayWrite()) {
+            inDoubtEnd = firstOffset + write.size();
             write.fail(
                     new Unknown("the lease ran out before the write could be acknowledged"),
                     listeners);

@@ -7,6 +7,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.StorageObserver;
+import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.PackOptions;
@@ -137,6 +138,22 @@ final class LateLeaseTest {
         await().until(() -> store.writers().isStopped(SEGMENT));
     }
 
+    @Test
+    void confirmedResendIsReadable() {
+        List<ByteBuffer> two = List.of(ByteBuffer.allocate(10), ByteBuffer.allocate(10));
+        var numbered = new AppendRequest(two, true, false, 1, new ProducerSequence(7, 0));
+        CompletableFuture<AppendOutcome> inDoubt = writtenWhileTheLeaseEnds(numbered);
+        lease = Lease.LOST;
+        assertThat(inDoubt.join()).isInstanceOf(AppendOutcome.Unknown.class);
+        lease = Lease.HELD;
+        assertThat(store.reads().readableCount(SEGMENT)).isZero();
+
+        assertThat(append(numbered.only(0)).join()).isInstanceOf(AppendOutcome.Appended.class);
+
+        assertThat(store.reads().readableCount(SEGMENT)).as("the whole batch").isEqualTo(2);
+        assertThat(append(entry().onlyAt(0)).join()).isEqualTo(new AppendOutcome.WrongOffset(0, 2));
+    }
+
     private static AppendRequest entry() {
         return AppendRequest.of(List.of(ByteBuffer.allocate(10)));
     }
@@ -155,10 +172,14 @@ final class LateLeaseTest {
     }
 
     private CompletableFuture<AppendOutcome> writtenWhileTheLeaseEnds() {
-        CompletableFuture<AppendOutcome> outcome = append(entry());
-        await().until(() -> store.stats().entriesAppended() == 1);
+        return writtenWhileTheLeaseEnds(entry());
+    }
+
+    private CompletableFuture<AppendOutcome> writtenWhileTheLeaseEnds(AppendRequest request) {
+        CompletableFuture<AppendOutcome> outcome = append(request);
+        await().until(() -> store.stats().entriesAppended() == request.count());
         lease = Lease.LATE;
-        quorum.durable(2, 1);
+        quorum.durable(2, request.count());
         return outcome;
     }
 }
