@@ -1,6 +1,7 @@
 package io.walrus.it.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -57,5 +58,18 @@ final class UnusableTempDirectoryTest {
                     .contains("snappy", "zstd", "epoll");
             assertThat(leftover).doesNotExist();
         }
+    }
+
+    @Test
+    void checkOfTheSettingsFindsIoUringAndLeavesNothingBehind(@TempDir Path dir) {
+        String[] check = {"node", "--print-config", "--storage=io-uring", "--data-dir=" + dir};
+        assumeTrue(WalrusJar.run(check).exitCode() == 0, "io_uring is not available");
+        // Netty ignores a path that is not a directory, and not even root can create a file here.
+        var environment = Map.of("JAVA_TOOL_OPTIONS", "-Djava.io.tmpdir=/proc");
+
+        WalrusJar.Result result = WalrusJar.run(new byte[0], environment, check);
+
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(dir).isEmptyDirectory();
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.node.assembly;
 
+import io.walrus.internal.NativeLibraries;
 import io.walrus.metadata.raft.MetadataStartException;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
@@ -22,7 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds the reasons why a node cannot start with options that are valid in themselves. It reads the
- * files that the options name, but opens no port and changes nothing.
+ * files that the options name, but opens no port and changes no data.
  */
 public final class StartProblems {
 
@@ -149,6 +150,8 @@ public final class StartProblems {
             problems.add(StartFailure.notWritable(existing.toString()));
         }
         if (OptionRules.parseStorage(options.storage()) == Backend.IO_URING) {
+            // Netty tries to load its native code only once.
+            NativeLibraries.fallBackTo(existing);
             Wal.obstacle(Backend.IO_URING)
                     .ifPresent(why -> problems.add("--storage io-uring is not available: " + why));
         }
