@@ -157,7 +157,7 @@ final class HealthWait {
         int replicas = cluster.replicas().map(MetricsReport.Replicas::factor).orElse(1);
         return Math.min(replicas, cluster.nodes().size()) < REDUNDANT_SIZE
                 ? "Nothing is left to wait for, but with fewer than three nodes or replicas, stopping a node interrupts service."
-                : "It is safe to stop one node.";
+                : "It is safe to stop one node, except for any topic with fewer than three replicas.";
     }
 
     private void showProgress(Optional<String> obstacle) {

@@ -43,7 +43,8 @@ final class HealthWaitTest {
         assertThat(notes)
                 .hasSize(6)
                 .contains("Waiting: too_few_replicas")
-                .endsWith("It is safe to stop one node.");
+                .endsWith(
+                        "It is safe to stop one node, except for any topic with fewer than three replicas.");
         assertThat(reports).hasSize(1);
     }
 

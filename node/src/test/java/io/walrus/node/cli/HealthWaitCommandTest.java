@@ -19,7 +19,8 @@ final class HealthWaitCommandTest {
         try (var three = new BackupCluster(dir, 3)) {
             three.run("REGISTER t", "PUT t a");
             assertThat(three.cli("cluster health --wait").succeeded().err())
-                    .contains("It is safe to stop one node.");
+                    .contains(
+                            "It is safe to stop one node, except for any topic with fewer than three replicas.");
 
             NodeFixture.await(NodeFixture.stopAtOnce(three.node(3)));
             CliResult late = three.cli("cluster health --wait 0 -o json");
