@@ -6,6 +6,7 @@ import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.node.adapter.tcp.LocalTransport;
@@ -355,6 +356,10 @@ public final class WalrusNode {
 
     Set<Integer> liveNodes() {
         return wiring.metadata().liveNodes();
+    }
+
+    MetadataService metadata() {
+        return wiring.metadata();
     }
 
     /** What the cluster agrees on, as this node sees it. */

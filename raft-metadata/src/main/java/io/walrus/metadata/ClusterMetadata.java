@@ -43,6 +43,7 @@ import org.pcollections.TreePSet;
  * @param kafkaAddresses the addresses that nodes advertise to Kafka clients, by node id
  * @param traits what nodes have reported about themselves, by node id; see {@link #traitsOf}
  * @param restore the restore from a backup that has begun and not finished, if any
+ * @param access the users, ACLs and quotas
  */
 public record ClusterMetadata(
         String clusterId,
@@ -59,7 +60,8 @@ public record ClusterMetadata(
         RetentionRule retention,
         SortedMap<Integer, KafkaAddress> kafkaAddresses,
         SortedMap<Integer, NodeTraits> traits,
-        Optional<PendingRestore> restore) {
+        Optional<PendingRestore> restore,
+        AccessPolicy access) {
 
     /** The maximum number of replicas of a segment. */
     public static final int REPLICAS_MAX = 7;
@@ -140,7 +142,44 @@ public record ClusterMetadata(
                 Optional.empty());
     }
 
+    /** Creates a state without users, ACLs or quotas. */
+    public ClusterMetadata(
+            String clusterId,
+            long version,
+            int replicationFactor,
+            int ackQuorum,
+            int lastInitialLeader,
+            long epochFloor,
+            SortedMap<Integer, NodeMetadata> nodes,
+            SortedSet<Integer> draining,
+            SortedMap<String, TopicMetadata> topics,
+            SortedMap<Integer, ProposalHistory> proposals,
+            int featureLevel,
+            RetentionRule retention,
+            SortedMap<Integer, KafkaAddress> kafkaAddresses,
+            SortedMap<Integer, NodeTraits> traits,
+            Optional<PendingRestore> restore) {
+        this(
+                clusterId,
+                version,
+                replicationFactor,
+                ackQuorum,
+                lastInitialLeader,
+                epochFloor,
+                nodes,
+                draining,
+                topics,
+                proposals,
+                featureLevel,
+                retention,
+                kafkaAddresses,
+                traits,
+                restore,
+                AccessPolicy.NONE);
+    }
+
     public ClusterMetadata {
+        Objects.requireNonNull(access, "access");
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(retention, "retention");
         Objects.requireNonNull(restore, "restore");
@@ -387,6 +426,10 @@ public record ClusterMetadata(
         return edited(draft -> draft.retention = rule);
     }
 
+    ClusterMetadata withAccess(AccessPolicy policy) {
+        return edited(draft -> draft.access = policy);
+    }
+
     ClusterMetadata withNodes(
             SortedMap<Integer, NodeMetadata> newNodes, SortedSet<Integer> newDraining) {
         return edited(
@@ -472,6 +515,7 @@ public record ClusterMetadata(
         SortedMap<Integer, KafkaAddress> kafkaAddresses = ClusterMetadata.this.kafkaAddresses;
         SortedMap<Integer, NodeTraits> traits = ClusterMetadata.this.traits;
         Optional<PendingRestore> restore = ClusterMetadata.this.restore;
+        AccessPolicy access = ClusterMetadata.this.access;
 
         ClusterMetadata build() {
             return new ClusterMetadata(
@@ -489,7 +533,8 @@ public record ClusterMetadata(
                     retention,
                     kafkaAddresses,
                     traits,
-                    restore);
+                    restore,
+                    access);
         }
     }
 }

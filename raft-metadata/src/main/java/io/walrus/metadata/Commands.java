@@ -51,6 +51,9 @@ final class Commands {
         if (command instanceof RestoreCommand it) {
             return onRestore(state, it);
         }
+        if (command instanceof ChangeAccess it) {
+            return it.applyTo(state);
+        }
         if (command instanceof Barrier || command instanceof MetadataCommand.UseFeatureLevel) {
             return unchanged(state);
         }

@@ -11,7 +11,7 @@ import java.util.Optional;
  * proposer chooses the nodes in advance.
  *
  * <p>Commands are grouped by subject: {@link OfNodes}, {@link OfTopics}, {@link OfCursors}, {@link
- * OfSegments} and {@link RestoreCommand}.
+ * OfSegments}, {@link RestoreCommand} and {@link ChangeAccess}.
  */
 public sealed interface MetadataCommand
         permits MetadataCommand.OfNodes,
@@ -22,6 +22,7 @@ public sealed interface MetadataCommand
                 MetadataCommand.Barrier,
                 MetadataCommand.OfRecords,
                 MetadataCommand.OfLaterLevels,
+                ChangeAccess,
                 RestoreCommand {
 
     /**

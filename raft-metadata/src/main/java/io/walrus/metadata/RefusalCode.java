@@ -52,7 +52,7 @@ public enum RefusalCode {
     NODE_TOO_OLD(true),
     /** The command is too large, or too many proposals are pending. */
     TOO_MUCH(true),
-    /** The settings would exceed the limits of {@link TopicSettings}. */
+    /** The settings would exceed the limits of {@link TopicSettings} or {@link AccessPolicy}. */
     TOO_MANY_SETTINGS(false),
     /** The command needs a higher {@link FeatureLevel}, which an operator must enable first. */
     UPGRADE_REQUIRED(false);

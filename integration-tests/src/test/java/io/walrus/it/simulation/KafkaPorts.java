@@ -9,7 +9,8 @@ import io.walrus.node.adapter.spi.KafkaFrontEnd;
 import io.walrus.node.adapter.spi.KafkaOptions;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.Tokens;
 import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
@@ -74,7 +75,7 @@ final class KafkaPorts {
                         node.process(),
                         node.memory,
                         node.gate(),
-                        AccessRules::open,
+                        AccessControl.of(Tokens::open),
                         new ConnectionCounts(),
                         () -> {
                             throw new UnsupportedOperationException(

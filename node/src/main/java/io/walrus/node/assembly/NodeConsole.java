@@ -142,7 +142,7 @@ public final class NodeConsole {
                         new HttpReports(status, metrics, events, lags(), System::currentTimeMillis),
                         source,
                         () -> Optional.ofNullable(wiring.localTransport()),
-                        wiring::access,
+                        wiring.access(),
                         status.httpConnections(),
                         new MemoryBudget(PartOptions.memoryBytes(options) / 16));
         return deployer.deploy(verticle, ThreadingModel.EVENT_LOOP)

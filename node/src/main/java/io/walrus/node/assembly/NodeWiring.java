@@ -6,6 +6,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.raft.OutdatedDirectoryException;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
@@ -34,7 +35,7 @@ import io.walrus.node.routing.peer.PeerOptions;
 import io.walrus.node.security.PeerToken;
 import io.walrus.node.security.PortTls;
 import io.walrus.node.security.SecurityFiles;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.segment.scrub.ScrubOptions;
@@ -105,6 +106,7 @@ public final class NodeWiring {
     private volatile long diskTimer = -1;
     private final NodeConsole console;
     private final SecurityFiles security;
+    private final AccessControl access;
     private final PortTls tls;
     private final KafkaPort kafka;
     private final List<ProtocolVerticle> listeners = new CopyOnWriteArrayList<>();
@@ -134,6 +136,10 @@ public final class NodeWiring {
         this.folders = new NodeFolders(vertx, options);
         this.console = new NodeConsole(options, this, clockNanos);
         this.security = new SecurityFiles(options, this::secure, this::peerToken);
+        this.access =
+                new AccessControl(
+                        security::rules,
+                        () -> metadata == null ? AccessPolicy.NONE : metadata.view().access());
         this.tls = security.tls();
         this.kafka = new KafkaPort(vertx, options, scheduler);
     }
@@ -187,9 +193,8 @@ public final class NodeWiring {
                 failure.getMessage());
     }
 
-    /** The current rules. */
-    AccessRules access() {
-        return security.rules();
+    AccessControl access() {
+        return access;
     }
 
     SecurityFiles security() {
@@ -522,7 +527,7 @@ public final class NodeWiring {
                                 console.status()),
                         console.queries(),
                         membership,
-                        security::rules,
+                        access,
                         peerToken()::equals,
                         memory,
                         new BatchChecks(metadata::view, options.frameBytesMax(), memory),
@@ -542,7 +547,7 @@ public final class NodeWiring {
                         scheduler,
                         memory,
                         leasedWrites,
-                        security::rules,
+                        access,
                         clientConnections,
                         metadata::status,
                         new LogDirectory(

@@ -5,7 +5,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.observe.health.SecurityState;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.Tokens;
 import io.walrus.node.security.tls.TlsSettings;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,7 +25,7 @@ public final class SecurityFiles {
 
     /**
      * @param whenTlsChanged takes the options for ports after each reload
-     * @param decoyKey see {@link AccessRules#parse(String, Supplier)}
+     * @param decoyKey see {@link Tokens#parse(String, Supplier)}
      */
     public SecurityFiles(
             NodeOptions options,
@@ -81,7 +81,7 @@ public final class SecurityFiles {
         return tls;
     }
 
-    public AccessRules rules() {
+    public Tokens rules() {
         return tokens.rules();
     }
 

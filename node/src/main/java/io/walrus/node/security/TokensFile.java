@@ -1,7 +1,7 @@
 package io.walrus.node.security;
 
 import io.walrus.node.NodeOptions;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.Tokens;
 import io.walrus.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,11 +15,11 @@ final class TokensFile {
     private static final System.Logger LOG = System.getLogger(TokensFile.class.getName());
 
     private final Path file;
-    private final WatchedFiles<AccessRules> watched;
-    private volatile AccessRules rules = AccessRules.open();
+    private final WatchedFiles<Tokens> watched;
+    private volatile Tokens rules = Tokens.open();
 
     /**
-     * @param decoyKey see {@link AccessRules#parse(String, Supplier)}
+     * @param decoyKey see {@link Tokens#parse(String, Supplier)}
      */
     TokensFile(NodeOptions options, Supplier<String> decoyKey) {
         this.file = Path.of(options.tokensFile());
@@ -30,7 +30,7 @@ final class TokensFile {
                         this::take);
     }
 
-    private void take(AccessRules read) {
+    private void take(Tokens read) {
         boolean isReload = rules.wantsToken();
         rules = read;
         if (isReload) {
@@ -46,14 +46,14 @@ final class TokensFile {
         return watched;
     }
 
-    AccessRules rules() {
+    Tokens rules() {
         return rules;
     }
 
-    private AccessRules read(Supplier<String> decoyKey) throws IOException {
+    private Tokens read(Supplier<String> decoyKey) throws IOException {
         String text = TextFile.read(file);
         try {
-            return AccessRules.parse(text, decoyKey);
+            return Tokens.parse(text, decoyKey);
         } catch (IllegalArgumentException refused) {
             throw new IllegalArgumentException(file + ": " + refused.getMessage(), refused);
         }

@@ -4,8 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.json.JsonObject;
-import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.Origin;
+import io.walrus.node.security.access.Tokens;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -39,17 +40,22 @@ final class TokenCommandTest {
     @Test
     void passwordIsTakenAsItIsWithoutTheEndOfItsLine() throws IOException {
         Output made = run("alice", "--read", "*", "--password-file", file(" pässword \r\n"));
-        AccessRules rules = rulesOf(made, made);
+        Tokens rules = rulesOf(made, made);
 
-        assertThat(new AccessGate(() -> rules).introduce("alice", " pässword ")).isTrue();
+        assertThat(
+                        AccessControl.of(() -> rules)
+                                .newGate(Origin.of("127.0.0.1"))
+                                .login()
+                                .introduce("alice", " pässword "))
+                .isTrue();
         assertThat(made.err()).doesNotContain("pässword");
     }
 
     @Test
     void transactionalIdsMayBeAnyTextOrAPrefix() {
         Output made = run("shop", "--transactions", "Sink: shop/*,till");
-        var gate = new AccessGate(() -> rulesOf(made, made));
-        gate.introduce(made.token());
+        var gate = AccessControl.of(() -> rulesOf(made, made)).newGate(Origin.of("127.0.0.1"));
+        gate.login().introduce(made.token());
 
         assertThat(List.of("Sink: shop/1", "till", "till2"))
                 .map(gate::mayUseTransactionalId)
@@ -96,8 +102,8 @@ final class TokenCommandTest {
         return Files.writeString(dir.resolve("secret"), text).toString();
     }
 
-    private static AccessRules rulesOf(Output token, Output user) {
-        return AccessRules.parse(
+    private static Tokens rulesOf(Output token, Output user) {
+        return Tokens.parse(
                 "{\"tokens\": [%s], \"scram\": {%s}}".formatted(token.line("{"), user.line("\"")));
     }
 

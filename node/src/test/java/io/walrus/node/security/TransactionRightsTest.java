@@ -7,9 +7,10 @@ import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.transaction.RawTransaction;
-import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.NewToken;
+import io.walrus.node.security.access.Origin;
+import io.walrus.node.security.access.Tokens;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
@@ -98,8 +99,10 @@ final class TransactionRightsTest {
 
     @Test
     void appendNeedsBothTheIdAndTheTopic() {
-        var gate = new AccessGate(() -> AccessRules.parse("{\"tokens\":[" + SHOP.entry() + "]}"));
-        gate.introduce(SHOP.token());
+        var gate =
+                AccessControl.of(() -> Tokens.parse("{\"tokens\":[" + SHOP.entry() + "]}"))
+                        .newGate(Origin.of("127.0.0.1"));
+        gate.login().introduce(SHOP.token());
 
         assertThat(gate.refusal(append("till", "orders"))).isEmpty();
         assertThat(gate.refusal(append("till2", "orders"))).isPresent();
@@ -110,8 +113,10 @@ final class TransactionRightsTest {
     @Test
     void conditionalAppendNeedsTheRightToWriteItsTopic() {
         NewToken token = NewToken.of("clerk", ALL, List.of("orders"), NONE);
-        var gate = new AccessGate(() -> AccessRules.parse("{\"tokens\":[" + token.entry() + "]}"));
-        gate.introduce(token.token());
+        var gate =
+                AccessControl.of(() -> Tokens.parse("{\"tokens\":[" + token.entry() + "]}"))
+                        .newGate(Origin.of("127.0.0.1"));
+        gate.login().introduce(token.token());
         var records = List.of(RecordFormat.encode(TopicRecord.of("key", "value")));
         var forbidden = new RecordCommand.AppendIf("salaries@0", 0, 0, 0, 0, records);
 

@@ -24,6 +24,7 @@ import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
@@ -252,6 +253,7 @@ public final class MetadataCodec {
         fields.putIfAbsent("kafkaAddresses", fields.objectNode());
         fields.putIfAbsent("traits", fields.objectNode());
         fields.putIfAbsent("restore", fields.nullNode());
+        fields.putIfAbsent("access", JSON.valueToTree(AccessPolicy.NONE));
         ClusterMetadata rest = JSON.treeToValue(fields, ClusterMetadata.class);
         return new ClusterMetadata(
                 rest.clusterId(),
@@ -268,7 +270,8 @@ public final class MetadataCodec {
                 rest.retention(),
                 rest.kafkaAddresses(),
                 rest.traits(),
-                rest.restore());
+                rest.restore(),
+                rest.access());
     }
 
     private static void checkLevel(JsonNode level) {

@@ -3,6 +3,8 @@ package io.walrus.metadata.codec;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.walrus.metadata.AccessPolicy;
+import io.walrus.metadata.ChangeAccess;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionCommand;
 import io.walrus.metadata.CompactionState;
@@ -101,6 +103,7 @@ final class TypeNames {
                 value = PartitionCommand.CheckpointProducers.class,
                 name = "checkpoint-producers"),
         @JsonSubTypes.Type(value = PatchProducers.class, name = "patch-producers"),
+        @JsonSubTypes.Type(value = ChangeAccess.class, name = "change-access"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = UseSegment.class, name = "use-segment"),
         @JsonSubTypes.Type(value = OpenSegmentsCommand.UseSegments.class, name = "use-segments"),
@@ -148,7 +151,9 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_EMPTY)
                     SortedMap<Integer, KafkaAddress> kafkaAddresses,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<Integer, NodeTraits> traits,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<PendingRestore> restore) {}
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<PendingRestore> restore,
+            @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = NoPolicy.class)
+                    AccessPolicy access) {}
 
     /** A restore of the whole cluster is written as level 8 wrote it. */
     record OfRestores(
@@ -180,6 +185,19 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_ABSENT)
                     Optional<TransactionCheckpoint> transactions,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long removedHoles) {}
+
+    /** Matches the policy that is left out, so that earlier releases can read the state. */
+    static final class NoPolicy {
+        @Override
+        public boolean equals(Object policy) {
+            return AccessPolicy.NONE.equals(policy);
+        }
+
+        @Override
+        public int hashCode() {
+            return AccessPolicy.NONE.hashCode();
+        }
+    }
 
     /** What Jackson leaves out: whatever this says is equal to it. */
     static final class FirstLevel {

@@ -9,7 +9,7 @@ import io.walrus.client.CommandTransport;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.status.ConnectionCounts;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.task.MemoryBudget;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +35,7 @@ public final class ConsoleVerticle extends VerticleBase {
     private final HttpReports reports;
     private final ClusterQuery.Source source;
     private final Supplier<Optional<? extends CommandTransport>> transports;
-    private final Supplier<AccessRules> rules;
+    private final AccessControl rules;
     private final ConnectionCounts counts;
     private final MemoryBudget unsent;
     private HttpServer server;
@@ -53,7 +53,7 @@ public final class ConsoleVerticle extends VerticleBase {
             HttpReports reports,
             ClusterQuery.Source source,
             Supplier<Optional<? extends CommandTransport>> transports,
-            Supplier<AccessRules> rules,
+            AccessControl rules,
             ConnectionCounts counts,
             MemoryBudget unsent) {
         this.unsent = unsent;

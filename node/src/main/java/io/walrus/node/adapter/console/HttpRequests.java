@@ -7,14 +7,13 @@ import io.vertx.core.http.HttpServerRequest;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.status.NodeHealth;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Stages;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
-import java.util.function.Supplier;
 
 /**
  * Answers HTTP requests. Event loop; reports that read the disk are made on a worker thread.
@@ -37,7 +36,7 @@ final class HttpRequests {
     private final ActionApi actions;
     private final LiveFeed live;
     private final Page page;
-    private final Supplier<AccessRules> rules;
+    private final AccessControl rules;
 
     HttpRequests(
             Vertx vertx,
@@ -48,7 +47,7 @@ final class HttpRequests {
             ActionApi actions,
             LiveFeed live,
             Page page,
-            Supplier<AccessRules> rules) {
+            AccessControl rules) {
         this.vertx = vertx;
         this.options = options;
         this.reports = reports;

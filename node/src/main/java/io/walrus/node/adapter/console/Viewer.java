@@ -2,18 +2,18 @@ package io.walrus.node.adapter.console;
 
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.HttpReports;
+import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.AccessRules;
-import io.walrus.node.security.access.Right;
+import io.walrus.node.security.access.Origin;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,9 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Viewer implements ClusterQuery.Scope {
 
-    private final Supplier<AccessRules> rules;
     private final AccessGate gate;
-    private final String token;
+
     private final boolean isLoopback;
     private final boolean isFromAnotherSite;
     private final boolean isBearer;
@@ -35,23 +34,21 @@ final class Viewer implements ClusterQuery.Scope {
      * @param site the browser's Sec-Fetch-Site header
      */
     Viewer(
-            Supplier<AccessRules> rules,
+            AccessGate gate,
             @Nullable String authorization,
             boolean isLoopback,
             @Nullable String site) {
-        this.rules = rules;
-        this.gate = new AccessGate(rules);
-        this.token = ShownToken.in(authorization);
+        this.gate = gate;
+        String token = ShownToken.in(authorization);
         this.isBearer = ShownToken.isBearer(authorization);
         this.isLoopback = isLoopback;
         this.isFromAnotherSite = "cross-site".equals(site) || "same-site".equals(site);
-        gate.introduce(token);
+        gate.login().introduce(token);
     }
 
-    static Viewer of(
-            HttpServerRequest request, Supplier<AccessRules> rules, ConsoleOptions options) {
+    static Viewer of(HttpServerRequest request, AccessControl rules, ConsoleOptions options) {
         return new Viewer(
-                rules,
+                rules.newGate(Origin.of(request.remoteAddress().hostAddress())),
                 request.getHeader("Authorization"),
                 options.isLoopback(),
                 request.getHeader("Sec-Fetch-Site"));
@@ -59,7 +56,7 @@ final class Viewer implements ClusterQuery.Scope {
 
     @Override
     public boolean seesAll() {
-        return rules.get().maySeeAll(token);
+        return gate.maySeeAll();
     }
 
     /** Whether the console may be used at all. */
@@ -69,7 +66,7 @@ final class Viewer implements ClusterQuery.Scope {
 
     @Override
     public boolean sees(String topic) {
-        return gate.may(Right.READ, topic) || seesAll();
+        return gate.mayOnTopic(Operation.READ, topic) || seesAll();
     }
 
     @Override
@@ -79,7 +76,7 @@ final class Viewer implements ClusterQuery.Scope {
 
     /** Returns why the entries of a topic may not be shown. */
     Optional<String> entriesRefusal(String topic) {
-        if (!isLoopback && !rules.get().wantsToken()) {
+        if (!isLoopback && !gate.control().rules().isEnforced()) {
             return Optional.of(
                     "this node hides entries, because it has no tokens and its HTTP port does not"
                             + " listen on a loopback address. To read them here, create a token with"
@@ -95,7 +92,7 @@ final class Viewer implements ClusterQuery.Scope {
                     "entries are not served to a request from another site; open the console"
                             + " directly");
         }
-        return gate.may(Right.READ, topic)
+        return gate.mayOnTopic(Operation.READ, topic)
                 ? Optional.empty()
                 : Optional.of(
                         "the token '%s' does not have the 'read' right on topic %s; sign in with a token that has it"
@@ -128,7 +125,7 @@ final class Viewer implements ClusterQuery.Scope {
 
     /** Returns why the viewer may change nothing, whichever rights the token has. */
     Optional<String> whyReadOnly() {
-        if (!rules.get().wantsToken()) {
+        if (!gate.control().rules().isEnforced()) {
             return Optional.of(
                     "the console is read-only, because this node has no tokens; to make changes here, start the nodes with --tokens and sign in");
         }
@@ -156,6 +153,6 @@ final class Viewer implements ClusterQuery.Scope {
     /** Describes the viewer to the page. The token's name is absent on a node without tokens. */
     JsonObject toJson() {
         JsonObject json = new JsonObject().put("seesAll", seesAll());
-        return rules.get().wantsToken() ? json.put("name", gate.name()) : json;
+        return gate.control().rules().isEnforced() ? json.put("name", gate.name()) : json;
     }
 }

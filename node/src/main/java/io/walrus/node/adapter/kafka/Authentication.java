@@ -1,9 +1,9 @@
 package io.walrus.node.adapter.kafka;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
-import io.walrus.node.security.access.Right;
 import io.walrus.node.security.access.ScramVerifier.Mechanism;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -65,14 +65,19 @@ final class Authentication implements KafkaRights {
     private @Nullable ScramExchange scram;
     private KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
 
-    Authentication(Supplier<AccessRules> rules) {
-        this.rules = rules;
-        this.gate = new AccessGate(rules);
+    Authentication(AccessGate gate) {
+        this.rules = gate.control()::rules;
+        this.gate = gate;
+    }
+
+    @Override
+    public AccessGate gate() {
+        return gate;
     }
 
     /** Whether the node requires a token, and the client has not sent one. */
     boolean isPending() {
-        return step != Step.DONE && rules.get().wantsToken();
+        return step != Step.DONE && !gate.isIntroduced();
     }
 
     boolean expectsRawToken() {
@@ -139,7 +144,7 @@ final class Authentication implements KafkaRights {
     }
 
     private Answer evaluate(ByteBuffer message) {
-        if (!rules.get().wantsToken()) {
+        if (!rules.get().isEnforced() && rules.get().policy().users().isEmpty()) {
             return Answer.refused(
                     "this node does not use tokens; set security.protocol to PLAINTEXT or SSL");
         }
@@ -152,7 +157,7 @@ final class Authentication implements KafkaRights {
         if (parts.length != 3) {
             return Answer.refused("expected a SASL/PLAIN message with a user name and a password");
         }
-        return gate.introduce(parts[1], parts[2])
+        return gate.login().introduce(parts[1], parts[2])
                 ? new Answer(new byte[0], null)
                 : Answer.refused(
                         "the password is neither a token nor that user's password in this node's"
@@ -161,17 +166,17 @@ final class Authentication implements KafkaRights {
 
     @Override
     public boolean mayRead(String topic) {
-        return gate.may(Right.READ, topic);
+        return gate.mayOnTopic(Operation.READ, topic);
     }
 
     @Override
     public boolean mayWrite(String topic) {
-        return gate.may(Right.WRITE, topic);
+        return gate.mayOnTopic(Operation.WRITE, topic);
     }
 
     @Override
     public boolean mayAdminister(String topic) {
-        return gate.may(Right.ADMIN, topic);
+        return gate.mayOnTopic(Operation.ALTER, topic);
     }
 
     @Override

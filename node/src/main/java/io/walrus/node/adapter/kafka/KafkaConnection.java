@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.walrus.node.adapter.kafka.RequestRunner.Result;
 import io.walrus.node.adapter.tcp.ClientSocket;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
+import io.walrus.node.security.access.Origin;
 import io.walrus.node.task.LoopShare;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
@@ -110,7 +111,9 @@ final class KafkaConnection implements FrameReader.Owner {
         this.replies = memory.newReservation(shared.memory().budget(NodeMemory.Use.REPLIES));
         InetSocketAddress address = socket.remoteAddress();
         this.clientName = HostPort.text(address.getHostString(), address.getPort());
-        this.authentication = new Authentication(shared.access());
+        this.authentication =
+                new Authentication(
+                        shared.access().newGate(Origin.of(address.getAddress().getHostAddress())));
         var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
         this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
         var client = new RequestRunner.Client(address, socket.usesTls(), () -> isOpen);

@@ -9,7 +9,7 @@ import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.adapter.tcp.NettyChannel;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
@@ -17,7 +17,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +28,7 @@ final class KafkaVerticle extends VerticleBase {
             ApiTable apis,
             ProtocolOptions options,
             NodeMemory memory,
-            Supplier<AccessRules> access,
+            AccessControl access,
             ConnectionCounts counts,
             Scheduler clock,
             ConnectionLog log,

@@ -71,7 +71,7 @@ final class ScramExchange {
         try {
             byte[] reply = server.evaluateResponse(message);
             return !server.isComplete()
-                            || (verifier != null && gate.introduceProven(user, verifier))
+                            || (verifier != null && gate.login().introduceProven(user, verifier))
                     ? new Authentication.Answer(reply, null)
                     : Authentication.Answer.refused(wrongCredentials());
         } catch (SaslException | RuntimeException refused) {

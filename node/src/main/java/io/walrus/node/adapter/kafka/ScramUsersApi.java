@@ -42,13 +42,14 @@ final class ScramUsersApi {
                 ((DescribeUserScramCredentialsRequest) request.body()).data().users();
         Map<String, Integer> mentions = new LinkedHashMap<>();
         if (asked == null || asked.isEmpty()) {
-            rules.users().keySet().forEach(name -> mentions.put(name, 1));
+            rules.tokens().users().keySet().forEach(name -> mentions.put(name, 1));
         } else {
             asked.forEach(user -> mentions.merge(user.name(), 1, Integer::sum));
         }
         mentions.forEach(
                 (name, count) ->
-                        reply.results().add(resultOf(name, count, rules.users().get(name))));
+                        reply.results()
+                                .add(resultOf(name, count, rules.tokens().users().get(name))));
         return reply;
     }
 

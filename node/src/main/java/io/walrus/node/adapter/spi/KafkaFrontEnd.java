@@ -9,7 +9,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.status.ConnectionCounts;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.NodeMemory;
@@ -38,7 +38,7 @@ public interface KafkaFrontEnd {
             Scheduler scheduler,
             NodeMemory memory,
             WriteGate gate,
-            Supplier<AccessRules> access,
+            AccessControl access,
             ConnectionCounts connections,
             Supplier<RaftStatus> raft,
             LogDirectory directory) {}

@@ -6,7 +6,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.protocol.Command;
@@ -77,7 +76,7 @@ final class LocalSession {
         refusing = opened.failed();
         if (opened.succeeded()) {
             memory = opened.result().memory();
-            var gate = new AccessGate(AccessRules::open);
+            var gate = AccessGate.trusted();
             dispatcher = new RequestDispatcher(context, opened.result(), gate, false);
         }
         finished.future().onComplete(done -> closeMemory());

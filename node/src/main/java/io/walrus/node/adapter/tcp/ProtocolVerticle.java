@@ -12,8 +12,8 @@ import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.plane.DataPlane;
-import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.Origin;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Listens for clients; deploy one instance per event loop, all on one shared port.
@@ -145,7 +144,7 @@ public final class ProtocolVerticle extends VerticleBase {
             NodeReports reports,
             ClusterQuery.Factory queries,
             MembershipChanges membership,
-            Supplier<AccessRules> access,
+            AccessControl access,
             Predicate<String> peerTokens,
             NodeMemory memory,
             BatchChecks batches,
@@ -163,7 +162,11 @@ public final class ProtocolVerticle extends VerticleBase {
                         socket,
                         context,
                         new RequestDispatcher(
-                                context, services, new AccessGate(services.access()), true),
+                                context,
+                                services,
+                                services.access()
+                                        .newGate(Origin.of(socket.remoteAddress().hostAddress())),
+                                true),
                         options,
                         services.memory(),
                         counts,

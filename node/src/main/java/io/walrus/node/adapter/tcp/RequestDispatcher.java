@@ -8,7 +8,6 @@ import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
@@ -137,7 +136,7 @@ final class RequestDispatcher {
         starting = Thread.currentThread();
         try {
             if (!isPeer && batch.group != Verb.Group.APPEND) {
-                batch.checkWith(new DeliveryRights(gate, services.access(), verbs));
+                batch.checkWith(new DeliveryRights(gate, services.access()::rules, verbs));
             }
             if (isAllowed(batch)) {
                 begin(batch, batch.requests, settle, afterwards);
@@ -332,7 +331,7 @@ final class RequestDispatcher {
     }
 
     private Reply hello() {
-        return new Reply.Json(reports.hello(services.access().get().wantsToken(), isPeer));
+        return new Reply.Json(reports.hello(services.access().rules().isEnforced(), isPeer));
     }
 
     private void report(Supplier<String> json, Consumer<Reply> answer) {
@@ -371,17 +370,17 @@ final class RequestDispatcher {
     private Reply introduce(String token) {
         if (services.isPeerToken(token)) {
             isPeer = true;
-            gate = new AccessGate(AccessRules::open);
+            gate = AccessGate.trusted();
             replies.chargeTo(services.memory().budget(NodeMemory.Use.PEERS));
             whenPeer.run();
             return Reply.ok();
         }
-        if (gate.introduce(token)) {
+        if (gate.login().introduce(token)) {
             return Reply.ok();
         }
         return new Reply.Err(
                 ErrorCode.UNAUTHORIZED,
-                services.access().get().wantsToken()
+                services.access().rules().isEnforced()
                         ? "the token is not in this node's tokens file"
                         : "the token is not recognized; this node does not require one");
     }

@@ -1,11 +1,11 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Context;
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.TransactionPages;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.Right;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
@@ -24,7 +24,7 @@ final class TransactionListing {
 
         @Override
         public boolean sees(String topic) {
-            return gate.may(Right.READ, topic);
+            return gate.mayOnTopic(Operation.READ, topic);
         }
 
         @Override

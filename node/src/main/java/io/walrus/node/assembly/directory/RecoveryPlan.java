@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -106,7 +107,11 @@ public record RecoveryPlan(
                 last.topics(),
                 Collections.emptySortedMap(),
                 last.featureLevel(),
-                last.retention());
+                last.retention(),
+                Collections.emptySortedMap(),
+                Collections.emptySortedMap(),
+                Optional.empty(),
+                last.access());
     }
 
     /** The survivor may have received entries of a segment before it learned of its first use. */

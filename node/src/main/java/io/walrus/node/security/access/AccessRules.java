@@ -1,245 +1,101 @@
 package io.walrus.node.security.access;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.walrus.metadata.AccessPolicy;
 import io.walrus.node.security.access.ScramVerifier.Mechanism;
-import io.walrus.text.JsonText;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.EnumMap;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.function.Supplier;
 
 /**
- * Which tokens there are and what they may do: the value of a tokens file.
- *
- * <pre>{@code
- * {"tokens": [{"name": "shop", "sha256": "…", "read": ["orders", "stock.*"], "write": ["orders"]}],
- *  "scram": {"shop": {"token": "…", "SCRAM-SHA-256": "…", "SCRAM-SHA-512": "…"}}}
- * }</pre>
- *
- * <p>The SCRAM users are outside the tokens' entries, because releases before 0.3.0 refuse an
- * unknown key in an entry but ignore one at the top.
- *
- * <p>Immutable; any thread.
+ * One version of a node's rules: its tokens file and the cluster's policy. The policy's ACLs never
+ * apply to a token, so the file is a way back for an operator who is locked out. Immutable.
  */
 public final class AccessRules {
+    private final Tokens tokens;
+    private final AccessPolicy policy;
+    private final AclIndex acls;
 
-    private static final ObjectMapper JSON = new ObjectMapper(JsonText.factory());
-    private static final Set<String> KEYS =
-            Set.of("name", "sha256", "read", "write", "admin", "transactions");
-    private static final AccessRules OPEN =
-            new AccessRules(false, Map.of(), new TreeMap<>(), List.of(), () -> "");
-
-    private final boolean wantsToken;
-    private final Map<String, Grants> byHash;
-    private final SortedMap<String, ScramUser> users;
-    private final Map<String, Grants> byLogin = new HashMap<>();
-    private final Map<Mechanism, ScramVerifier> decoyModels = new EnumMap<>(Mechanism.class);
-    private final List<String> warnings;
-    private final Supplier<String> decoyKey;
-
-    private AccessRules(
-            boolean wantsToken,
-            Map<String, Grants> byHash,
-            SortedMap<String, ScramUser> users,
-            List<String> warnings,
-            Supplier<String> decoyKey) {
-        this.wantsToken = wantsToken;
-        this.byHash = Map.copyOf(byHash);
-        this.users = Collections.unmodifiableSortedMap(users);
-        this.warnings = List.copyOf(warnings);
-        this.decoyKey = decoyKey;
-        for (ScramUser user : users.values()) {
-            user.verifiers().forEach(decoyModels::putIfAbsent);
-            for (ScramVerifier verifier : user.verifiers().values()) {
-                byLogin.put(loginOf(user.name(), verifier), byHash.get(user.tokenHash()));
-            }
-        }
+    public AccessRules(Tokens tokens, AccessPolicy policy) {
+        this(tokens, policy, new AclIndex(policy.acls()));
     }
 
-    /** No tokens are needed, and all requests are allowed. */
-    public static AccessRules open() {
-        return OPEN;
+    private AccessRules(Tokens tokens, AccessPolicy policy, AclIndex acls) {
+        this.tokens = tokens;
+        this.policy = policy;
+        this.acls = acls;
     }
 
-    /** Reads a tokens file whose user names need not be hidden. */
-    public static AccessRules parse(String json) {
-        return parse(json, () -> "");
+    // An unchanged part is the same object, and comparing contents would slow every request.
+    @SuppressWarnings("ReferenceEquality")
+    boolean consistsOf(Tokens otherTokens, AccessPolicy otherPolicy) {
+        return tokens == otherTokens && policy == otherPolicy;
     }
 
-    /**
-     * Reads a tokens file.
-     *
-     * @param decoyKey a secret that all nodes share and keep across restarts, from which the salts
-     *     of unknown SCRAM users are derived; it is not requested before a client logs in
-     * @throws IllegalArgumentException saying what was expected and what is there
-     */
-    public static AccessRules parse(String json, Supplier<String> decoyKey) {
-        JsonNode file = treeOf(json);
-        JsonNode tokens = file.path("tokens");
-        require(tokens.isArray(), "an object with a 'tokens' array", json.isBlank() ? "" : "none");
-        var byHash = new HashMap<String, Grants>();
-        for (JsonNode token : tokens) {
-            Grants grants = grantsOf(token);
-            Grants other = byHash.put(hashIn(token, "sha256", grants.name()), grants);
-            require(
-                    other == null,
-                    "a different hash for each token",
-                    grants.name() + " with the same hash as another token");
-        }
-        var warnings = new ArrayList<String>();
-        for (Map.Entry<String, JsonNode> member : file.properties()) {
-            if (!Set.of("tokens", "scram").contains(member.getKey())) {
-                warnings.add(
-                        "the key '%s' is ignored; expected 'tokens' or 'scram'"
-                                .formatted(member.getKey()));
-            }
-        }
-        SortedMap<String, ScramUser> users = usersOf(file.path("scram"), byHash.keySet(), warnings);
-        return new AccessRules(true, byHash, users, warnings, decoyKey);
+    AccessRules with(Tokens nextTokens, AccessPolicy next) {
+        return next.acls().equals(policy.acls())
+                ? new AccessRules(nextTokens, next, acls)
+                : new AccessRules(nextTokens, next);
     }
 
-    /** Deleting a token's entry must revoke it, so a user that is left behind is not an error. */
-    private static SortedMap<String, ScramUser> usersOf(
-            JsonNode scram, Set<String> hashes, List<String> warnings) {
-        require(
-                scram.isMissingNode() || scram.isObject(),
-                "an object for 'scram', with the user names as its keys",
-                scram.getNodeType().name().toLowerCase(Locale.ROOT));
-        var users = new TreeMap<String, ScramUser>();
-        for (Map.Entry<String, JsonNode> member : scram.properties()) {
-            ScramUser user = ScramUser.parse(member.getKey(), member.getValue());
-            if (hashes.contains(user.tokenHash())) {
-                users.put(user.name(), user);
-            } else {
-                warnings.add(
-                        "the SCRAM user %s cannot log in, because its token is not listed"
-                                .formatted(user.name()));
-            }
-        }
-        return users;
+    public Tokens tokens() {
+        return tokens;
     }
 
-    private static JsonNode treeOf(String json) {
-        try {
-            JsonText.checkUnambiguous(json);
-            return JSON.readTree(json);
-        } catch (JsonProcessingException unreadable) {
-            // The cause is left out, because its message quotes the file.
-            throw new IllegalArgumentException(
-                    "tokens file: expected JSON; " + JsonText.explain(unreadable));
-        }
+    public AccessPolicy policy() {
+        return policy;
     }
 
-    private static Grants grantsOf(JsonNode token) {
-        String name = token.path("name").asText("");
-        require(
-                !name.isBlank(),
-                "a name for each token",
-                token.isObject() ? "a token without a name" : "");
-        var unknown = new ArrayList<String>();
-        token.fieldNames().forEachRemaining(unknown::add);
-        unknown.removeAll(KEYS);
-        require(unknown.isEmpty(), "the keys " + sorted(KEYS) + " for " + name, "" + unknown);
-        var patterns = new EnumMap<Right, List<String>>(Right.class);
-        for (Right right : Right.values()) {
-            patterns.put(right, patternsOf(name, token.path(right.word()), right));
-        }
-        return new Grants(name, patterns);
+    /** Returns whether clients must log in, except on a listener that is explicitly anonymous. */
+    public boolean isEnforced() {
+        return tokens.wantsToken() || policy.isEnforced();
     }
 
-    private static List<String> patternsOf(String name, JsonNode list, Right right) {
-        boolean isForIds = right == Right.TRANSACTIONS;
-        require(
-                list.isMissingNode() || list.isArray(),
-                "an array of %s for '%s' of %s"
-                        .formatted(isForIds ? "ids" : "topics", right.word(), name),
-                list.getNodeType().name().toLowerCase(Locale.ROOT));
-        var patterns = new ArrayList<String>();
-        for (JsonNode pattern : list) {
-            String text = pattern.asText("");
-            require(
-                    text.matches(isForIds ? "[^*]*\\*?" : "[A-Za-z0-9._-]*\\*?") && !text.isEmpty(),
-                    (isForIds ? "a transactional id" : "a topic name")
-                            + " or a prefix followed by * for "
-                            + name,
-                    "'" + text + "'");
-            patterns.add(text);
-        }
-        return List.copyOf(patterns);
+    /** Returns whether a client that has not logged in is admitted. */
+    public boolean admitsAnonymous(Origin origin) {
+        return origin.methods().contains(LoginMethod.ANONYMOUS)
+                || (!isEnforced() && origin.listener().isEmpty());
     }
 
-    static String hashIn(JsonNode entry, String key, String name) {
-        String hash = entry.path(key).asText("").toLowerCase(Locale.ROOT);
-        require(
-                hash.matches("[0-9a-f]{" + TokenHash.HEX_DIGITS + "}"),
-                "64 hexadecimal digits in the '" + key + "' of " + name,
-                hash.length() + " characters; use 'walrus token' to generate an entry");
-        return hash;
+    /** Returns a client's rights, or empty if it must log in or its login has been revoked. */
+    Optional<Rights> rightsOf(Identity identity, Origin origin) {
+        return switch (identity.source()) {
+            case TOKENS_FILE -> tokens.ofHash(identity.credential()).map(Tokens.Entry::rights);
+            case METADATA ->
+                    rightsIf(
+                            verifiersOf(identity.user()).containsValue(identity.credential()),
+                            identity,
+                            origin);
+            case NONE -> rightsIf(admitsAnonymous(origin), identity, origin);
+            case CERTIFICATE, OIDC -> rightsIf(true, identity, origin);
+        };
     }
 
-    private static List<String> sorted(Set<String> words) {
-        return words.stream().sorted().toList();
-    }
-
-    static void require(boolean ok, String expected, String found) {
-        if (!ok) {
-            throw new IllegalArgumentException(
-                    "tokens file: expected " + expected + ", found " + found);
-        }
-    }
-
-    /** A request without a token is refused. */
-    public boolean wantsToken() {
-        return wantsToken;
+    private Optional<Rights> rightsIf(boolean isAdmitted, Identity identity, Origin origin) {
+        return isAdmitted
+                ? Optional.of(rightsOf(identity.principal(), origin.host()))
+                : Optional.empty();
     }
 
     /**
-     * Whether the status of the cluster may be shown for a token, which is empty if none was sent:
-     * always if no tokens are needed, else if it may read or administer every topic.
+     * Returns what the policy allows a principal. Until logins are enforced, an anonymous client
+     * may also use every resource that no ACL matches.
      */
-    public boolean maySeeAll(String token) {
-        return !wantsToken || ofHash(TokenHash.of(token)).map(Grants::maySeeAll).orElse(false);
+    public Rights rightsOf(String principal, String host) {
+        boolean usesUnguarded = !isEnforced() && principal.equals(Identity.ANONYMOUS.principal());
+        return usesUnguarded && policy.acls().isEmpty()
+                ? Rights.ALL
+                : acls.rightsOf(principal, host, usesUnguarded);
     }
 
-    /** The SCRAM users whose tokens are listed, by name. */
-    public SortedMap<String, ScramUser> users() {
-        return users;
-    }
-
-    /** Describes the parts of the file that have no effect. */
-    public List<String> warnings() {
-        return warnings;
-    }
-
-    /**
-     * Returns the verifier of a user. For an unknown user it returns a decoy, so that the login
-     * takes the same steps and fails in the same way as with a wrong password.
-     */
+    /** Returns a user's verifier or a decoy. A user of the file hides one of the policy. */
     public ScramVerifier verifierOf(String user, Mechanism mechanism) {
-        var model = Optional.ofNullable(decoyModels.get(mechanism));
-        ScramVerifier decoy = ScramVerifier.decoy(mechanism, decoyKey.get(), user, model);
-        ScramUser known = users.get(user);
-        return known == null ? decoy : known.verifiers().getOrDefault(mechanism, decoy);
+        ScramVerifier ofFile = tokens.verifierOf(user, mechanism);
+        String stored = verifiersOf(user).get(mechanism.saslName());
+        return stored == null || tokens.users().containsKey(user)
+                ? ofFile
+                : ScramVerifier.parse(mechanism, stored).orElse(ofFile);
     }
 
-    /** Identifies a user with one password, so that a change of the password revokes it. */
-    static String loginOf(String user, ScramVerifier verifier) {
-        return user + "\n" + verifier.text();
-    }
-
-    /** Takes the hash of a token, or the result of {@link #loginOf}. */
-    Optional<Grants> ofHash(String hash) {
-        Grants ofToken = byHash.get(hash);
-        return Optional.ofNullable(ofToken != null ? ofToken : byLogin.get(hash));
+    private Map<String, String> verifiersOf(String user) {
+        return policy.users().getOrDefault(user, Map.of());
     }
 }

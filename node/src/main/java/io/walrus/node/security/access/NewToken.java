@@ -39,7 +39,7 @@ public record NewToken(String token, String entry) {
         add(entry, Right.WRITE, write);
         add(entry, Right.ADMIN, admin);
         add(entry, Right.TRANSACTIONS, transactions);
-        AccessRules.parse("{\"tokens\": [" + entry + "]}");
+        Tokens.parse("{\"tokens\": [" + entry + "]}");
         return new NewToken(token, entry.toString());
     }
 

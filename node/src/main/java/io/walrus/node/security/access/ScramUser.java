@@ -1,6 +1,6 @@
 package io.walrus.node.security.access;
 
-import static io.walrus.node.security.access.AccessRules.require;
+import static io.walrus.node.security.access.Tokens.require;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -57,7 +57,7 @@ public record ScramUser(String name, String tokenHash, Map<Mechanism, ScramVerif
             verifiers.put(mechanism.orElseThrow(), verifier.orElseThrow());
         }
         require(!verifiers.isEmpty(), "a verifier for the SCRAM user " + name, "none");
-        return new ScramUser(name, AccessRules.hashIn(entry, TOKEN, name), verifiers);
+        return new ScramUser(name, Tokens.hashIn(entry, TOKEN, name), verifiers);
     }
 
     /** Returns the user as a member of the file's {@code scram} object. */

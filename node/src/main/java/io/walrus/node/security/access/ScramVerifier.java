@@ -70,14 +70,14 @@ public final class ScramVerifier {
     }
 
     /** Derives a verifier with a new random salt. */
-    static ScramVerifier of(Mechanism mechanism, String password) {
+    public static ScramVerifier of(Mechanism mechanism, String password) {
         var salt = new byte[SALT_BYTES];
         new SecureRandom().nextBytes(salt);
         return derive(mechanism, password, salt, ITERATIONS_MIN);
     }
 
     /** Returns nothing unless the text is a verifier of the mechanism, within Kafka's limits. */
-    static Optional<ScramVerifier> parse(Mechanism mechanism, String text) {
+    public static Optional<ScramVerifier> parse(Mechanism mechanism, String text) {
         Matcher parts = TEXT.matcher(text);
         if (!parts.matches()) {
             return Optional.empty();
@@ -165,7 +165,7 @@ public final class ScramVerifier {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    String text() {
+    public String text() {
         Base64.Encoder base64 = Base64.getEncoder();
         return iterations
                 + ":"

@@ -8,8 +8,10 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.RecordPage;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.NewToken;
+import io.walrus.node.security.access.Origin;
+import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.MemoryBudget;
 import java.lang.reflect.Proxy;
 import java.net.URI;
@@ -25,13 +27,18 @@ import org.junit.jupiter.api.Test;
 final class BrowseTest {
 
     private final NewToken token = NewToken.of("reader", List.of("*"), List.of(), List.of());
-    private volatile AccessRules rules = rulesFor("orders");
+    private volatile Tokens rules = rulesFor("orders");
 
     @Test
     void entriesAreRefusedIfTheRightEndsDuringTheRead() throws Exception {
         DataPlane plane = answering(DataPlane.class, this::narrowAndRead);
         var browse = new Browse(answering(ClusterQuery.Source.class, () -> plane));
-        var viewer = new Viewer(() -> rules, "Bearer " + token.token(), true, null);
+        var viewer =
+                new Viewer(
+                        AccessControl.of(() -> rules).newGate(Origin.of("127.0.0.1")),
+                        "Bearer " + token.token(),
+                        true,
+                        null);
         assertThat(viewer.entriesRefusal("orders")).isEmpty();
         Vertx vertx = Vertx.vertx();
         try {
@@ -58,8 +65,8 @@ final class BrowseTest {
         return new RecordPage(List.of(), new CursorPosition(1, 0), 0);
     }
 
-    private AccessRules rulesFor(String topic) {
-        return AccessRules.parse("{\"tokens\": [" + token.entry().replace("*", topic) + "]}");
+    private Tokens rulesFor(String topic) {
+        return Tokens.parse("{\"tokens\": [" + token.entry().replace("*", topic) + "]}");
     }
 
     private static <T> T answering(Class<T> type, Supplier<?> result) {

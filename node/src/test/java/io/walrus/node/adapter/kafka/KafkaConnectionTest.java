@@ -16,8 +16,9 @@ import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.NewToken;
+import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
@@ -85,7 +86,7 @@ class KafkaConnectionTest {
     private final List<RawKafkaClient> clients = new ArrayList<>();
     private final Queue<String> logged = new ConcurrentLinkedQueue<>();
     private final Logger log = (Logger) LoggerFactory.getLogger(ConnectionLog.class);
-    private volatile AccessRules rules = AccessRules.open();
+    private volatile Tokens rules = Tokens.open();
     private int port;
 
     @BeforeEach
@@ -463,7 +464,7 @@ class KafkaConnectionTest {
         assertThat(call.request().rights().mayWrite("orders")).isFalse();
         call.reply().complete(KafkaReply.NONE);
 
-        rules = AccessRules.parse("{\"tokens\": []}");
+        rules = Tokens.parse("{\"tokens\": []}");
         client.send(new FetchRequestData(), FETCH);
         assertClosed(client, "no longer in the tokens file");
     }
@@ -487,7 +488,7 @@ class KafkaConnectionTest {
     }
 
     private void requireToken() {
-        rules = AccessRules.parse("{\"tokens\": [" + TOKEN.entry() + "]}");
+        rules = Tokens.parse("{\"tokens\": [" + TOKEN.entry() + "]}");
     }
 
     private void listen(long idleMillis, long frameMillis) {
@@ -523,7 +524,7 @@ class KafkaConnectionTest {
                                 apis,
                                 options,
                                 memory,
-                                () -> rules,
+                                AccessControl.of(() -> rules),
                                 counts,
                                 clock,
                                 new ConnectionLog(clock::nanoTime),

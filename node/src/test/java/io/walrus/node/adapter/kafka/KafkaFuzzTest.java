@@ -6,7 +6,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.walrus.fuzz.Corpus;
 import io.walrus.fuzz.Fuzzed;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
@@ -38,7 +38,7 @@ class KafkaFuzzTest {
     private static final class Session implements FrameReader.Owner {
         private final NodeMemory memory = new NodeMemory(4 << 20, 1 << 10, System::nanoTime);
         private final RequestLimits limits = new RequestLimits(4 << 10, 1 << 10);
-        private final Authentication authentication = new Authentication(AccessRules::open);
+        private final Authentication authentication = new Authentication(AccessGate.trusted());
         private final FrameReader reader =
                 new FrameReader(this, limits, memory, new MemoryOwner(), Runnable::run);
         private final RequestRunner runner =

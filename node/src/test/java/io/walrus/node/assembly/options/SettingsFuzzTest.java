@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.fuzz.Corpus;
 import io.walrus.fuzz.Fuzzed;
 import io.walrus.node.NodeOptions;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.Tokens;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -35,8 +35,7 @@ class SettingsFuzzTest {
 
     @Fuzzed("fuzz-tokens")
     private static void areTokensOrRefused(byte[] text) {
-        isUnderstoodOrRefused(
-                text, json -> assertThat(AccessRules.parse(json).wantsToken()).isTrue());
+        isUnderstoodOrRefused(text, json -> assertThat(Tokens.parse(json).wantsToken()).isTrue());
     }
 
     private static void isUnderstoodOrRefused(byte[] text, Consumer<String> parser) {

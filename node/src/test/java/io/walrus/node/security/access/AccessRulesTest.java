@@ -17,13 +17,13 @@ class AccessRulesTest {
     private static final NewToken SHOP =
             NewToken.of("shop", List.of("orders", "stock.*"), List.of("orders"), List.of("temp-*"));
     private static final NewToken ROOT = NewToken.of("root", List.of(), List.of(), List.of("*"));
-    private static final AccessRules RULES =
-            AccessRules.parse("{\"tokens\": [" + SHOP.entry() + "," + ROOT.entry() + "]}");
+    private static final Tokens RULES =
+            Tokens.parse("{\"tokens\": [" + SHOP.entry() + "," + ROOT.entry() + "]}");
 
     private static ErrorCode refusal(String token, Command command) {
-        var gate = new AccessGate(() -> RULES);
+        var gate = AccessControl.of(() -> RULES).newGate(Origin.of("127.0.0.1"));
         if (!token.isEmpty()) {
-            assertThat(gate.introduce(token)).isTrue();
+            assertThat(gate.login().introduce(token)).isTrue();
         }
         return gate.refusal(command).map(reply -> ((Reply.Err) reply).code()).orElse(null);
     }
@@ -63,32 +63,37 @@ class AccessRulesTest {
         assertThat(refusal("", new Command.Hello())).isNull();
         assertThat(refusal("", new Command.Metrics())).isEqualTo(ErrorCode.UNAUTHORIZED);
         assertThat(refusal("", new Command.Get("orders"))).isEqualTo(ErrorCode.UNAUTHORIZED);
-        assertThat(new AccessGate(() -> RULES).introduce("wt-guess")).isFalse();
+        assertThat(
+                        AccessControl.of(() -> RULES)
+                                .newGate(Origin.of("127.0.0.1"))
+                                .login()
+                                .introduce("wt-guess"))
+                .isFalse();
     }
 
     @Test
     void aTokenThatIsTakenOutOfTheFileEndsThere() {
-        var rules = new AccessRules[] {RULES};
-        var gate = new AccessGate(() -> rules[0]);
-        assertThat(gate.introduce(SHOP.token())).isTrue();
+        var rules = new Tokens[] {RULES};
+        var gate = AccessControl.of(() -> rules[0]).newGate(Origin.of("127.0.0.1"));
+        assertThat(gate.login().introduce(SHOP.token())).isTrue();
         assertThat(gate.refusal(new Command.Get("orders"))).isEmpty();
-        rules[0] = AccessRules.parse("{\"tokens\": []}");
+        rules[0] = Tokens.parse("{\"tokens\": []}");
         assertThat(gate.refusal(new Command.Get("orders"))).isPresent();
     }
 
     @Test
     void aConnectionSeesTheTopicsThatItHasARightOn() {
-        var gate = new AccessGate(() -> RULES);
+        var gate = AccessControl.of(() -> RULES).newGate(Origin.of("127.0.0.1"));
         assertThat(gate.visible().test("orders")).isFalse();
-        gate.introduce(SHOP.token());
+        gate.login().introduce(SHOP.token());
         assertThat(gate.visible().test("orders")).isTrue();
         assertThat(gate.visible().test("secret")).isFalse();
     }
 
     @Test
     void refusalsNameTheTokenAndNeverShowIt() {
-        var gate = new AccessGate(() -> RULES);
-        gate.introduce(SHOP.token());
+        var gate = AccessControl.of(() -> RULES).newGate(Origin.of("127.0.0.1"));
+        gate.login().introduce(SHOP.token());
         String message =
                 ((Reply.Err) gate.refusal(new Command.Delete("orders")).orElseThrow()).message();
         assertThat(message).contains("'shop' is not allowed to run DELETE on topic orders");
@@ -111,7 +116,7 @@ class AccessRulesTest {
                     {"tokens": [{"name": "a", "read": ["x y"]}]} | found 'x y'
                     """)
     void whatIsNoTokensFileIsRefusedWithTheReason(String json, String reason) {
-        assertThatThrownBy(() -> AccessRules.parse(json))
+        assertThatThrownBy(() -> Tokens.parse(json))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(reason);
     }

@@ -5,6 +5,7 @@ import static io.walrus.node.security.access.ScramVerifier.Mechanism.SHA_512;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.walrus.metadata.Acl.Operation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,42 +18,42 @@ final class ScramUsersTest {
             NewToken.of("shop", List.of("orders"), List.of(), List.of());
     private static final String ALICE = ScramUser.of("alice", SHOP.token(), "pencil").entry();
 
-    private AccessRules rules = rulesOf(SHOP.entry(), ALICE, "key");
-    private final AccessGate gate = new AccessGate(() -> rules);
+    private Tokens rules = rulesOf(SHOP.entry(), ALICE, "key");
+    private final AccessGate gate = AccessControl.of(() -> rules).newGate(Origin.of("127.0.0.1"));
 
-    private static AccessRules rulesOf(String tokens, String users, String decoyKey) {
-        return AccessRules.parse(
+    private static Tokens rulesOf(String tokens, String users, String decoyKey) {
+        return Tokens.parse(
                 "{\"tokens\": [%s], \"scram\": {%s}}".formatted(tokens, users), () -> decoyKey);
     }
 
     @Test
     void passwordGivesTheRightsOfItsToken() {
-        assertThat(gate.introduce("alice", "pen")).isFalse();
-        assertThat(gate.introduce("alice", "")).isFalse();
-        assertThat(gate.introduce("bob", "pencil")).isFalse();
-        assertThat(gate.introduce("pencil")).isFalse();
+        assertThat(gate.login().introduce("alice", "pen")).isFalse();
+        assertThat(gate.login().introduce("alice", "")).isFalse();
+        assertThat(gate.login().introduce("bob", "pencil")).isFalse();
+        assertThat(gate.login().introduce("pencil")).isFalse();
 
-        assertThat(gate.introduce("alice", "pencil")).isTrue();
+        assertThat(gate.login().introduce("alice", "pencil")).isTrue();
 
-        assertThat(gate.may(Right.READ, "orders")).isTrue();
-        assertThat(gate.may(Right.WRITE, "orders")).isFalse();
+        assertThat(gate.mayOnTopic(Operation.READ, "orders")).isTrue();
+        assertThat(gate.mayOnTopic(Operation.WRITE, "orders")).isFalse();
         assertThat(ALICE).doesNotContain(TokenHash.of("pencil"));
     }
 
     @Test
     void deletingTheTokenRevokesItsUsers() {
-        gate.introduce("alice", "pencil");
+        gate.login().introduce("alice", "pencil");
 
         rules = rulesOf("", ALICE, "key");
 
         assertThat(gate.isIntroduced()).isFalse();
-        assertThat(gate.introduce("alice", "pencil")).isFalse();
+        assertThat(gate.login().introduce("alice", "pencil")).isFalse();
         assertThat(rules.warnings()).singleElement().asString().contains("alice cannot log in");
     }
 
     @Test
     void changingThePasswordRevokesTheOldOneEvenDuringALogin() {
-        gate.introduce("alice", "pencil");
+        gate.login().introduce("alice", "pencil");
         ScramVerifier offered = rules.verifierOf("alice", SHA_512);
         rules = rulesOf(SHOP.entry(), ALICE, "key");
         assertThat(gate.isIntroduced()).isTrue();
@@ -60,12 +61,12 @@ final class ScramUsersTest {
         rules = rulesOf(SHOP.entry(), ScramUser.of("alice", SHOP.token(), "ink").entry(), "key");
 
         assertThat(gate.isIntroduced()).isFalse();
-        assertThat(gate.introduceProven("alice", offered)).isFalse();
+        assertThat(gate.login().introduceProven("alice", offered)).isFalse();
     }
 
     @Test
     void unknownUserGetsAStableSaltThatLooksReal() {
-        AccessRules slower = rulesOf(SHOP.entry(), ALICE.replace("4096:", "8192:"), "key");
+        Tokens slower = rulesOf(SHOP.entry(), ALICE.replace("4096:", "8192:"), "key");
         ScramVerifier decoy = slower.verifierOf("bob", SHA_256);
 
         assertThat(decoy.iterations()).isEqualTo(8192);
@@ -75,12 +76,12 @@ final class ScramUsersTest {
                 .isNotEqualTo(slower.verifierOf("carol", SHA_256).salt())
                 .isNotEqualTo(slower.verifierOf("bob", SHA_512).salt())
                 .isNotEqualTo(rulesOf("", "", "another").verifierOf("bob", SHA_256).salt());
-        assertThat(gate.introduceProven("bob", decoy)).isFalse();
+        assertThat(gate.login().introduceProven("bob", decoy)).isFalse();
     }
 
     @Test
     void unknownKeyAtTheTopIsOnlyAWarning() {
-        assertThat(AccessRules.parse("{\"tokens\": [], \"scarm\": {}}").warnings())
+        assertThat(Tokens.parse("{\"tokens\": [], \"scarm\": {}}").warnings())
                 .containsExactly("the key 'scarm' is ignored; expected 'tokens' or 'scram'");
     }
 

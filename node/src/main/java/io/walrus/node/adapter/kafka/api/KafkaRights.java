@@ -1,5 +1,7 @@
 package io.walrus.node.adapter.kafka.api;
 
+import io.walrus.node.security.access.AccessGate;
+
 /**
  * What a connection may do, by the tokens file that is currently in force. Rights belong to a whole
  * topic, so the methods take Kafka's name of a topic. Any thread may call them.
@@ -16,6 +18,7 @@ package io.walrus.node.adapter.kafka.api;
  * topic.
  */
 public interface KafkaRights {
+    AccessGate gate();
 
     /** Whether it may fetch from the topic and commit offsets for it. */
     boolean mayRead(String topic);

@@ -7,6 +7,7 @@ import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.OneCoordinator;
 import io.walrus.node.plane.FailingRequests;
+import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
@@ -52,6 +53,11 @@ final class OneBroker implements AutoCloseable {
 
     /** Grants each right on the topics whose names start with its prefix. */
     record Rights(String readPrefix, String adminPrefix) implements KafkaRights {
+        @Override
+        public AccessGate gate() {
+            return AccessGate.trusted();
+        }
+
         @Override
         public boolean mayRead(String topic) {
             return topic.startsWith(readPrefix);
