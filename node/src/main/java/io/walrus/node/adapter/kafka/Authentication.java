@@ -1,7 +1,5 @@
 package io.walrus.node.adapter.kafka;
 
-import io.walrus.metadata.Acl.Operation;
-import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.security.access.ScramVerifier.Mechanism;
@@ -23,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The exchange runs on the event loop. Any thread may ask for the rights.
  */
-final class Authentication implements KafkaRights {
+final class Authentication {
 
     private static final String PLAIN = "PLAIN";
     private static final List<String> MECHANISMS =
@@ -70,8 +68,7 @@ final class Authentication implements KafkaRights {
         this.gate = gate;
     }
 
-    @Override
-    public AccessGate gate() {
+    AccessGate gate() {
         return gate;
     }
 
@@ -162,30 +159,5 @@ final class Authentication implements KafkaRights {
                 : Answer.refused(
                         "the password is neither a token nor that user's password in this node's"
                                 + " tokens file");
-    }
-
-    @Override
-    public boolean mayRead(String topic) {
-        return gate.mayOnTopic(Operation.READ, topic);
-    }
-
-    @Override
-    public boolean mayWrite(String topic) {
-        return gate.mayOnTopic(Operation.WRITE, topic);
-    }
-
-    @Override
-    public boolean mayAdminister(String topic) {
-        return gate.mayOnTopic(Operation.ALTER, topic);
-    }
-
-    @Override
-    public boolean mayAdministerAll() {
-        return gate.mayAdministerAll();
-    }
-
-    @Override
-    public boolean mayUseTransactionalId(String id) {
-        return gate.mayUseTransactionalId(id);
     }
 }

@@ -5,6 +5,7 @@ import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaReplyMemory;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
@@ -79,6 +80,7 @@ final class RequestRunner {
     private final RequestLimits limits;
     private final MemoryBudget replyBudget;
     private final Authentication authentication;
+    private final KafkaRights rights;
     private final Client client;
     private final Executor eventLoop;
     private final String connectionId;
@@ -101,6 +103,7 @@ final class RequestRunner {
         this.limits = limits;
         this.replyBudget = replyBudget;
         this.authentication = authentication;
+        this.rights = new KafkaRights(authentication.gate());
         this.client = client;
         this.eventLoop = eventLoop;
         this.connectionId = client.address().toString();
@@ -215,7 +218,7 @@ final class RequestRunner {
             return new KafkaRequest(
                     contextOf(new RequestHeader(header, headerVersion)),
                     body,
-                    authentication,
+                    rights,
                     eventLoop,
                     client.connected(),
                     frame.memory(),

@@ -16,7 +16,7 @@ import org.apache.kafka.common.requests.RequestContext;
  * against the node's budget for requests until the handler completes. Any thread may read it.
  *
  * @param context the header, and the client's address and principal
- * @param rights what the connection may do
+ * @param rights what the connection may do; each connection has its own instance
  * @param eventLoop the event loop of the connection
  * @param connected whether the client is still connected
  * @param memory the request's reservation, which owns those of the handler and is closed when the

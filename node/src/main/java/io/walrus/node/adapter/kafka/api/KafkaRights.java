@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.api;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.security.access.AccessGate;
 
 /**
@@ -17,25 +18,43 @@ import io.walrus.node.security.access.AccessGate;
  * needs the admin right on that topic only. ListConfigResources needs the admin right on every
  * topic.
  */
-public interface KafkaRights {
-    AccessGate gate();
+public final class KafkaRights {
+    private final AccessGate gate;
+
+    public KafkaRights(AccessGate gate) {
+        this.gate = gate;
+    }
+
+    public AccessGate gate() {
+        return gate;
+    }
 
     /** Whether it may fetch from the topic and commit offsets for it. */
-    boolean mayRead(String topic);
+    public boolean mayRead(String topic) {
+        return gate.mayOnTopic(Operation.READ, topic);
+    }
 
-    boolean mayWrite(String topic);
+    public boolean mayWrite(String topic) {
+        return gate.mayOnTopic(Operation.WRITE, topic);
+    }
 
     /** Whether it may create, configure, trim and delete the topic. */
-    boolean mayAdminister(String topic);
+    public boolean mayAdminister(String topic) {
+        return gate.mayOnTopic(Operation.ALTER, topic);
+    }
 
     /** Whether it has the admin right on every topic. */
-    boolean mayAdministerAll();
+    public boolean mayAdministerAll() {
+        return gate.mayAdministerAll();
+    }
 
     /** Whether it may use a transactional id, and thereby fence its holder. */
-    boolean mayUseTransactionalId(String id);
+    public boolean mayUseTransactionalId(String id) {
+        return gate.mayUseTransactionalId(id);
+    }
 
     /** Whether it has any right on the topic, which corresponds to Kafka's Describe. */
-    default boolean mayDescribe(String topic) {
+    public boolean mayDescribe(String topic) {
         return mayRead(topic) || mayWrite(topic) || mayAdminister(topic);
     }
 }

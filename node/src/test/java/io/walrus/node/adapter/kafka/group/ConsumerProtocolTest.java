@@ -62,7 +62,7 @@ final class ConsumerProtocolTest {
 
     @Test
     void regularExpressionMatchesOnlyTopicsThatTheTokenMayRead() {
-        broker.rights = new OneBroker.Rights("orders", "none");
+        broker.rights = OneBroker.token("orders", "none");
         var joined = send(join("a").setSubscribedTopicRegex(".*"));
         broker.pass(1_000);
 
@@ -123,7 +123,7 @@ final class ConsumerProtocolTest {
                                 .errorMessage())
                 .isEqualTo("expected one of [uniform, range] as group.remote.assignor, got x");
 
-        broker.rights = new OneBroker.Rights("payments", "none");
+        broker.rights = OneBroker.token("payments", "none");
         assertThat(error(join("a").setSubscribedTopicNames(orders)))
                 .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
     }

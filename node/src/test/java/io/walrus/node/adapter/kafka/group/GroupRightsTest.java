@@ -7,6 +7,7 @@ import static org.apache.kafka.common.protocol.Errors.NONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import java.util.List;
 import java.util.Set;
@@ -39,8 +40,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class GroupRightsTest {
 
     private static final int DELAY_MILLIS = 100;
-    private static final OneBroker.Rights OWNER = new OneBroker.Rights("orders", "orders");
-    private static final OneBroker.Rights OTHER = new OneBroker.Rights("payments", "payments");
+    private static final KafkaRights OWNER = OneBroker.token("orders", "orders");
+    private static final KafkaRights OTHER = OneBroker.token("payments", "payments");
 
     @AutoClose private final OneBroker broker = new OneBroker(DELAY_MILLIS);
 

@@ -230,7 +230,7 @@ final class OffsetApisTest {
 
     @Test
     void offsetsNeedTheReadRightOnTheirTopic() {
-        broker.rights = new OneBroker.Rights("orders", "none");
+        broker.rights = OneBroker.token("orders", "none");
 
         assertThat(broker.commit("orders", 0, 5)).isEqualTo(Errors.NONE);
         assertThat(broker.commit("payments", 0, 5)).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
@@ -240,7 +240,7 @@ final class OffsetApisTest {
     @Test
     void groupIsClosedToTokensThatCannotReadItsTopics() {
         broker.commit("orders", 0, 5);
-        broker.rights = new OneBroker.Rights("payments", "payments");
+        broker.rights = OneBroker.token("payments", "payments");
 
         var joined = broker.send(broker.members::join, OneBroker.joinRequest("", 1), 3).join();
         assertThat(Errors.forCode(joined.errorCode())).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
@@ -252,9 +252,9 @@ final class OffsetApisTest {
     void deletingAGroupNeedsTheAdminRightOnItsTopics() {
         broker.commit("orders", 0, 5);
 
-        broker.rights = new OneBroker.Rights("orders", "none");
+        broker.rights = OneBroker.token("orders", "none");
         assertThat(deleteGroup()).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
-        broker.rights = new OneBroker.Rights("none", "orders");
+        broker.rights = OneBroker.token("none", "orders");
         assertThat(deleteGroup()).isEqualTo(Errors.NONE);
     }
 

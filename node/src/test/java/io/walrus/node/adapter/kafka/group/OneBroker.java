@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.node.adapter.kafka.api.KafkaReplyMemory;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
@@ -7,7 +8,11 @@ import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.OneCoordinator;
 import io.walrus.node.plane.FailingRequests;
+import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.NewToken;
+import io.walrus.node.security.access.Origin;
+import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
@@ -51,37 +56,16 @@ final class OneBroker implements AutoCloseable {
     static final int SESSION_MILLIS = 10_000;
     static final int BYTES_MAX = 100_000;
 
-    /** Grants each right on the topics whose names start with its prefix. */
-    record Rights(String readPrefix, String adminPrefix) implements KafkaRights {
-        @Override
-        public AccessGate gate() {
-            return AccessGate.trusted();
-        }
-
-        @Override
-        public boolean mayRead(String topic) {
-            return topic.startsWith(readPrefix);
-        }
-
-        @Override
-        public boolean mayWrite(String topic) {
-            return false;
-        }
-
-        @Override
-        public boolean mayAdminister(String topic) {
-            return topic.startsWith(adminPrefix);
-        }
-
-        @Override
-        public boolean mayAdministerAll() {
-            return adminPrefix.isEmpty();
-        }
-
-        @Override
-        public boolean mayUseTransactionalId(String id) {
-            return true;
-        }
+    /** Returns a token's rights on the topics whose names start with the prefixes. */
+    static KafkaRights token(String readPrefix, String adminPrefix) {
+        var token =
+                NewToken.of(
+                        "test", List.of(readPrefix + "*"), List.of(), List.of(adminPrefix + "*"));
+        var entry = new JsonObject(token.entry()).put("transactions", List.of("*"));
+        Tokens tokens = Tokens.parse("{\"tokens\": [%s]}".formatted(entry));
+        AccessGate gate = AccessControl.of(() -> tokens).newGate(Origin.of(""));
+        gate.login().introduce(token.token());
+        return new KafkaRights(gate);
     }
 
     final OneCoordinator node = new OneCoordinator();
@@ -93,7 +77,7 @@ final class OneBroker implements AutoCloseable {
     final MemberApis members;
     final OffsetApis offsets;
     final GroupAdminApis admin;
-    KafkaRights rights = new Rights("", "");
+    KafkaRights rights = token("", "");
     final MemoryBudget replies = new MemoryBudget(1 << 30);
 
     private final GroupThread thread = new GroupThread();

@@ -149,12 +149,12 @@ final class TransactionalCommitsTest {
 
     @Test
     void topicsAndGroupsNeedTheUsualRights() {
-        broker.rights = new OneBroker.Rights("orders", "none");
+        broker.rights = OneBroker.token("orders", "none");
         assertThat(send(request(1, "payments", 0, 6))).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
         assertThat(send(request(1, "orders", 2, 6))).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
 
         broker.commit("orders", 0, 5);
-        broker.rights = new OneBroker.Rights("payments", "none");
+        broker.rights = OneBroker.token("payments", "none");
         assertThat(send(request(1, "payments", 0, 6))).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
     }
 
