@@ -3,13 +3,16 @@ package io.walrus.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.internal.PasswordToken;
+import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.ChangeAccess;
 import io.walrus.metadata.Outcome;
 import io.walrus.node.security.access.ScramVerifier;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.awaitility.Awaitility;
 
 /** Sets up users, ACLs and quotas through a node's metadata service. */
 public final class Policies {
@@ -19,6 +22,14 @@ public final class Policies {
     public static void apply(WalrusNode node, ChangeAccess change) {
         assertThat(node.metadata().propose(change).toCompletableFuture().join())
                 .isInstanceOf(Outcome.Applied.class);
+    }
+
+    /** Returns the policy once the node has applied every earlier change. */
+    public static AccessPolicy caughtUp(WalrusNode node) {
+        Awaitility.await()
+                .pollDelay(Duration.ZERO)
+                .until(() -> node.metadata().catchUp().toCompletableFuture().get());
+        return node.metadata().view().access();
     }
 
     public static void add(WalrusNode node, Acl... acls) {
