@@ -38,6 +38,8 @@ module io.walrus.client {
     // This is not part of the API. A qualified export would not reach a node on the class path.
     exports io.walrus.internal;
 
+    opens io.walrus.cli.access to
+            info.picocli;
     opens io.walrus.cli.backup to
             info.picocli;
     opens io.walrus.cli.bench to

@@ -1,5 +1,8 @@
 package io.walrus.cli;
 
+import io.walrus.cli.access.AclCommand;
+import io.walrus.cli.access.QuotaCommand;
+import io.walrus.cli.access.UserCommand;
 import io.walrus.cli.backup.CreateBackupCommand;
 import io.walrus.cli.backup.RestoreBackupCommand;
 import io.walrus.cli.backup.SnapshotCommand;
@@ -71,6 +74,9 @@ public final class WalrusCommandLine {
                     "group",
                     "transaction",
                     "cluster",
+                    "user",
+                    "acl",
+                    "quota",
                     "backup",
                     "snapshot",
                     "restore",
@@ -185,6 +191,9 @@ public final class WalrusCommandLine {
             case "group" -> groupCommand();
             case "transaction" -> new TransactionsCommand();
             case "cluster" -> new ClusterCommand();
+            case "user" -> new UserCommand();
+            case "acl" -> new AclCommand();
+            case "quota" -> new QuotaCommand();
             case "backup" -> new CreateBackupCommand();
             case "snapshot" -> new SnapshotCommand();
             case "restore" -> new RestoreBackupCommand();

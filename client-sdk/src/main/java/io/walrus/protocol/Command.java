@@ -850,4 +850,28 @@ public sealed interface Command extends Request {
             entries = List.copyOf(entries);
         }
     }
+
+    /** Returns a page of the cluster's users, ACLs or quotas as JSON. */
+    record ListPolicy(String json) implements Command {
+        @Override
+        public String toString() {
+            return "POLICY";
+        }
+    }
+
+    /** Changes users, ACLs and quotas, and returns warnings as JSON. It may contain passwords. */
+    record SetPolicy(String json) implements Command {
+        @Override
+        public String toString() {
+            return "POLSET (hidden)";
+        }
+    }
+
+    /** Returns as JSON whether a user may do something, and which ACL decides. */
+    record CheckPolicy(String json) implements Command {
+        @Override
+        public String toString() {
+            return "POLCHECK";
+        }
+    }
 }

@@ -134,6 +134,13 @@ public final class CommandWriter {
         if (command instanceof BackupCommand.Load load) {
             return SMALL_BODY_BYTES_MAX + excessLength(load.partition());
         }
+        if (command instanceof Command.ListPolicy
+                || command instanceof Command.SetPolicy
+                || command instanceof Command.CheckPolicy) {
+            Buffer frame = Buffer.buffer();
+            append(frame, command);
+            return frame.length();
+        }
         if (command instanceof Command.Auth auth) {
             return SMALL_BODY_BYTES_MAX + UTF8_BYTES_PER_CHAR_MAX * (long) auth.token().length();
         }

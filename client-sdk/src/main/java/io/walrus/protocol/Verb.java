@@ -534,7 +534,10 @@ public enum Verb {
     LEADER(OffsetVerbs.LEADER),
     APPENDIF(RecordVerbs.APPENDIF),
     KOFFSETS(KafkaVerbs.KOFFSETS),
-    KSTORE(KafkaVerbs.KSTORE);
+    KSTORE(KafkaVerbs.KSTORE),
+    POLICY(PolicyVerbs.POLICY),
+    POLSET(PolicyVerbs.POLSET),
+    POLCHECK(PolicyVerbs.POLCHECK);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

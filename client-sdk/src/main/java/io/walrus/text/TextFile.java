@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -41,6 +42,35 @@ public final class TextFile {
         return encoding.isOther()
                 ? decoded(file, bytes, encoding).getBytes(StandardCharsets.UTF_8)
                 : Arrays.copyOfRange(bytes, encoding.markBytes(), bytes.length);
+    }
+
+    /**
+     * Returns the only line of a file that holds a password or a token. Spaces are kept, since they
+     * may be part of a password.
+     *
+     * @param flag the option that names the file, for messages
+     * @throws IllegalArgumentException if the file cannot be read, or does not have exactly one
+     *     line
+     */
+    public static String readSecret(String flag, Path file) {
+        // The secret itself may have been typed instead of a file's name.
+        if (Files.notExists(file)) {
+            throw new IllegalArgumentException(
+                    flag + ": no such file; expected the name of a file that contains the secret");
+        }
+        List<String> lines;
+        try {
+            lines = read(file).lines().filter(line -> !line.isEmpty()).toList();
+        } catch (IOException unreadable) {
+            throw new IllegalArgumentException(
+                    "%s: cannot read %s: %s".formatted(flag, file, reasonOf(file, unreadable)),
+                    unreadable);
+        }
+        if (lines.size() != 1) {
+            throw new IllegalArgumentException(
+                    "%s: expected one line in %s, found %d".formatted(flag, file, lines.size()));
+        }
+        return lines.get(0);
     }
 
     /** Returns why a file cannot be read, such as "no such file", without opening it. */

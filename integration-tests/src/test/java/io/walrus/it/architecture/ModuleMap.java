@@ -58,6 +58,7 @@ final class ModuleMap {
             cli.connection          : cli cli.input cli.output client protocol report text
             cli.command             : cli cli.connection cli.input cli.output client internal protocol report text
             cli.backup              : cli cli.command cli.connection cli.input cli.output client internal protocol report text
+            cli.access              : cli cli.command cli.connection cli.output internal protocol report text
             cli.cursor              : cli.command cli.connection cli.output client protocol report
             cli.group               : cli.command cli.connection cli.input cli.output client internal protocol report
             cli.transaction         : cli cli.command cli.connection cli.output protocol report text
@@ -70,10 +71,10 @@ final class ModuleMap {
             cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol report text
             cli.ClassArchiveTraining : cli.connection cli.fastpath client report
             cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol report text
-            cli.WalrusCommandLine   : cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction cli.transfer text
+            cli.WalrusCommandLine   : cli.access cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction cli.transfer text
 
             node.security.tls       : text
-            node.security.access    : protocol text
+            node.security.access    : internal metadata protocol text
             node.task               : internal protocol report wal.time
             node.command.demo       : client protocol report
             node.task.logging       : internal node.task
@@ -90,6 +91,7 @@ final class ModuleMap {
             node.routing.peer       : client metadata metadata.raft.transport node.task protocol report
             node.segment            : metadata metadata.lease node.storage.* node.task protocol report wal
             node.operation.upgrade  : metadata node.segment node.task protocol report
+            node.operation.access   : internal metadata node.security.access node.segment protocol
             node.operation.wait     : metadata node.routing.peer node.task protocol report
             node                    : metadata metadata.raft metadata.raft.classpath node.assembly.options node.task.logging wal
             node.junit              : client node
@@ -123,7 +125,7 @@ final class ModuleMap {
             node.observe.page       : client metadata metadata.raft node.observe node.observe.event node.observe.health node.observe.metrics node.observe.report node.observe.status node.operation.coordinator node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.operation.transaction.participant node.plane node.segment node.storage.* node.task protocol report text wal
             node.command.doctor     : internal node.observe.* node.storage.* text wal
             node.adapter.console    : client metadata node.observe.* node.operation.transaction.participant node.plane node.security.access node.segment node.storage.* node.task protocol report
-            node.adapter.tcp        : client internal metadata node.adapter.verb node.assembly.membership node.observe.* node.operation.append node.plane node.routing node.routing.peer node.security.access node.segment node.storage.* node.task protocol report
+            node.adapter.tcp        : client internal metadata node.adapter.verb node.assembly.membership node.observe.* node.operation.access node.operation.append node.plane node.routing node.routing.peer node.security.access node.segment node.storage.* node.task protocol report
             node.adapter.spi        : metadata metadata.lease metadata.raft node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task
             node.adapter.kafka.api  : internal metadata metadata.lease metadata.raft node.adapter.spi node.assembly.data node.operation.transaction node.plane node.storage.* node.task protocol report
             node.adapter.kafka.data : client internal metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.append node.operation.read node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.segment node.storage.* node.task protocol report

@@ -162,7 +162,8 @@ public final class NodeWiring {
                 .compose(watched -> console.open(this::deployConsole, tls.forServer()))
                 .compose(opened -> startMetadata().recover(this::rejoinIfOutdated))
                 .compose(started -> folders.stamp(metadata))
-                .compose(stamped -> startRouting())
+                .compose(stamped -> PeerChecks.start(options, metadata, access))
+                .compose(checked -> startRouting())
                 .compose(routed -> openForThisProcess())
                 .compose(opened -> openClientPort())
                 .compose(opened -> openKafkaPort())
@@ -531,7 +532,8 @@ public final class NodeWiring {
                         peerToken()::equals,
                         memory,
                         new BatchChecks(metadata::view, options.frameBytesMax(), memory),
-                        store::offload);
+                        store::offload,
+                        Upgrades.guard(metadata));
         return services.tryComplete(open)
                 ? listenForClients(open)
                 : Future.failedFuture(stoppedEarly());

@@ -3,9 +3,7 @@ package io.walrus.node.command;
 import io.walrus.node.security.access.NewToken;
 import io.walrus.node.security.access.ScramUser;
 import io.walrus.text.TextFile;
-import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -119,7 +117,7 @@ final class TokenCommand implements Callable<Integer> {
         require(
                 !hasRights(),
                 "--token-file takes no rights, because the token's entry already has them");
-        String token = secretIn("--token-file", tokenFile).strip();
+        String token = TextFile.readSecret("--token-file", tokenFile).strip();
         require(
                 token.length() >= TOKEN_LENGTH_MIN,
                 "--token-file: expected a token of at least %d characters; for a password, use --password-file and give its rights"
@@ -135,32 +133,12 @@ final class TokenCommand implements Callable<Integer> {
         require(
                 ScramUser.isValidName(name),
                 "a SCRAM user name must have 1 to 255 ASCII characters; got '" + name + "'");
-        String password = passwordFile == null ? token : secretIn("--password-file", passwordFile);
+        String password =
+                passwordFile == null ? token : TextFile.readSecret("--password-file", passwordFile);
         return "For Kafka clients that use %s, add this entry to the {\"scram\": { … }} object in the --tokens file:%n%s"
                 .formatted(
                         passwordFile == null ? "SCRAM" : "the password",
                         ScramUser.of(name, token, password).entry());
-    }
-
-    /** Spaces may be part of a password, so only the ends of lines are removed. */
-    private static String secretIn(String flag, Path file) {
-        List<String> lines;
-        try {
-            lines = TextFile.read(file).lines().filter(line -> !line.isEmpty()).toList();
-        } catch (IOException unreadable) {
-            // The secret itself may have been typed instead of a file's name.
-            require(
-                    !Files.notExists(file),
-                    flag + ": no such file; expected the name of a file that contains the secret");
-            throw new IllegalArgumentException(
-                    "%s: cannot read %s: %s"
-                            .formatted(flag, file, TextFile.reasonOf(file, unreadable)),
-                    unreadable);
-        }
-        require(
-                lines.size() == 1,
-                "%s: expected one line in %s, found %d".formatted(flag, file, lines.size()));
-        return lines.get(0);
     }
 
     private static void require(boolean ok, String otherwise) {

@@ -6,6 +6,7 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.metadata.MetadataService;
 import io.walrus.node.adapter.verb.NativeVerbs;
 import io.walrus.node.assembly.membership.MembershipChanges;
 import io.walrus.node.observe.page.ClusterQuery;
@@ -148,7 +149,8 @@ public final class ProtocolVerticle extends VerticleBase {
             Predicate<String> peerTokens,
             NodeMemory memory,
             BatchChecks batches,
-            Executor workers) {
+            Executor workers,
+            MetadataService metadata) {
         boolean isPeerToken(String token) {
             return peerTokens.test(token);
         }

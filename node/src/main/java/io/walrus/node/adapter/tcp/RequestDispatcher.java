@@ -308,6 +308,8 @@ final class RequestDispatcher {
                             TransactionListing.answer(command, services.queries(), gate, context),
                             answer::accept,
                             failure -> answer.accept(cannotReport(failure)));
+            case POLICY, POLSET, POLCHECK ->
+                    replyWith(PolicyHandlers.answer(command, services, gate, context), answer);
             case HELLO -> answer.accept(hello());
             case DRAIN -> replyWith(services.membership().drain(), answer);
             case UNDRAIN -> replyWith(services.membership().undrain(), answer);

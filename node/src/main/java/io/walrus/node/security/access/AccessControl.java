@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 /** A node's current rules, and the source of each connection's gate. Any thread may call. */
 public final class AccessControl {
     private final Supplier<Tokens> tokens;
+    private volatile Supplier<PeerSecurity> peers = () -> PeerSecurity.PROTECTED;
     private final Supplier<AccessPolicy> policy;
     private final AuditLog audit = new AuditLog();
     private volatile AccessRules rules = new AccessRules(Tokens.open(), AccessPolicy.NONE);
@@ -35,6 +36,15 @@ public final class AccessControl {
             rules = rules.with(file, stored);
         }
         return rules;
+    }
+
+    /** Sets the source of {@link #peerSecurity}, once the node has joined its cluster. */
+    public void watchPeers(Supplier<PeerSecurity> source) {
+        peers = source;
+    }
+
+    public PeerSecurity peerSecurity() {
+        return peers.get();
     }
 
     public AuditLog audit() {

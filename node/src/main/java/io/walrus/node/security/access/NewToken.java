@@ -44,7 +44,7 @@ public record NewToken(String token, String entry) {
     }
 
     /** Returns whether the text has the form of a token from {@link #of}. */
-    static boolean looksLikeOne(String text) {
+    public static boolean looksLikeOne(String text) {
         return text.matches("wt-[A-Za-z0-9_-]{43}");
     }
 

@@ -248,4 +248,12 @@ public final class Tokens {
         Entry ofToken = byHash.get(hash);
         return Optional.ofNullable(ofToken != null ? ofToken : byLogin.get(hash));
     }
+
+    /** Returns the rights of each token that logs in as {@code token:NAME}. */
+    public List<Rights> rightsOfUser(String user) {
+        return byHash.values().stream()
+                .filter(entry -> user.equals(Identity.TOKEN_PREFIX + entry.name()))
+                .map(Entry::rights)
+                .toList();
+    }
 }

@@ -1,0 +1,107 @@
+package io.walrus.cli.access;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.ChangeOptions;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.internal.Policy;
+import io.walrus.report.ReportJson;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.Mixin;
+
+/** A command that tries its change first, so that it can warn and ask before anything is stored. */
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
+abstract class PolicyChangeCommand extends PolicyCommand implements Runnable {
+    private static final String LOCKOUT = "takes away your own right to manage users and ACLs";
+
+    /** A change that the node would accept. */
+    record Plan(List<Policy.Change> requests, Policy.Effects effects) {
+        int existing() {
+            return effects.existing();
+        }
+    }
+
+    @Mixin private ChangeOptions options;
+
+    final Plan planToSet(Policy policy) {
+        return plan(List.of(new Policy.Change(policy, Policy.EMPTY, false)));
+    }
+
+    final Plan planToRemove(List<Policy> batches) {
+        return plan(
+                batches.stream()
+                        .map(batch -> new Policy.Change(Policy.EMPTY, batch, false))
+                        .toList());
+    }
+
+    private Plan plan(List<Policy.Change> requests) {
+        PolicyCalls calls = calls();
+        List<Policy.Effects> all =
+                requests.stream()
+                        .map(one -> calls.change(new Policy.Change(one.set(), one.remove(), true)))
+                        .toList();
+        return new Plan(
+                requests,
+                new Policy.Effects(
+                        all.stream().mapToInt(Policy.Effects::existing).sum(),
+                        all.stream().anyMatch(Policy.Effects::locksOut),
+                        all.stream().flatMap(one -> one.warnings().stream()).toList()));
+    }
+
+    /** Stores the change and prints {@code done}, unless this is a dry run. */
+    final void apply(Plan plan, String done) {
+        apply(plan, done, Optional.empty());
+    }
+
+    /**
+     * Likewise. A generated password is the only text on standard output, so it can be redirected.
+     */
+    final void apply(Plan plan, String done, Optional<String> password) {
+        ChangeOptions.warn(root(), plan.effects().warnings().stream());
+        if (plan.effects().locksOut()) {
+            confirmLockout();
+        }
+        JsonObject json = ReportJson.write(plan.effects()).put("dry_run", options.isDryRun());
+        if (options.isDryRun()) {
+            root().writeLine(
+                            printsJson()
+                                    ? json.encode()
+                                    : "The change is valid. Nothing was changed, because this is a dry run.");
+            return;
+        }
+        plan.requests().forEach(calls()::change);
+        if (printsJson()) {
+            password.ifPresent(text -> json.put("password", text));
+            root().writeLine(json.encode());
+        } else if (password.isPresent()) {
+            root().writeLine(password.orElseThrow());
+            root().note(done + " Keep the password, because it cannot be shown again.");
+        } else {
+            root().writeLine(done);
+        }
+    }
+
+    private void confirmLockout() {
+        if (options.asks(root())) {
+            options.confirm(
+                    root(),
+                    Stream.of(
+                            "This change "
+                                    + LOCKOUT
+                                    + ". Only another administrator can undo it."));
+        } else {
+            require(
+                    options.isConfirmed() || options.isDryRun(),
+                    "nothing was changed, because this change "
+                            + LOCKOUT
+                            + "; make sure that another administrator can log in, and add --yes");
+            root().note("warning: this change " + LOCKOUT);
+        }
+    }
+
+    static CliFailure refused(String message) {
+        return new CliFailure(ExitCode.REFUSED, message);
+    }
+}

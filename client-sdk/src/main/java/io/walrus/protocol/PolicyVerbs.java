@@ -1,0 +1,39 @@
+package io.walrus.protocol;
+
+/** The rows of {@link Verb} for users, ACLs and quotas. Their rights depend on their JSON. */
+final class PolicyVerbs {
+    static final VerbRow<Command.ListPolicy> POLICY =
+            new VerbRow<>(
+                    Command.ListPolicy.class,
+                    Verb.Effect.NONE,
+                    Verb.Group.CHANGE,
+                    Verb.Access.TOKEN,
+                    ReplyForm.JSON,
+                    "POLICY <json>",
+                    in -> new Command.ListPolicy(in.text()),
+                    (command, out) -> out.word(command.json()));
+
+    static final VerbRow<Command.SetPolicy> POLSET =
+            new VerbRow<>(
+                    Command.SetPolicy.class,
+                    Verb.Effect.REPEATABLE,
+                    Verb.Group.CHANGE,
+                    Verb.Access.TOKEN,
+                    ReplyForm.JSON,
+                    "POLSET <json>",
+                    in -> new Command.SetPolicy(in.text()),
+                    (command, out) -> out.word(command.json()));
+
+    static final VerbRow<Command.CheckPolicy> POLCHECK =
+            new VerbRow<>(
+                    Command.CheckPolicy.class,
+                    Verb.Effect.NONE,
+                    Verb.Group.CHANGE,
+                    Verb.Access.TOKEN,
+                    ReplyForm.JSON,
+                    "POLCHECK <json>",
+                    in -> new Command.CheckPolicy(in.text()),
+                    (command, out) -> out.word(command.json()));
+
+    private PolicyVerbs() {}
+}

@@ -1,0 +1,47 @@
+package io.walrus.node.assembly;
+
+import io.vertx.core.Future;
+import io.walrus.metadata.AccessPolicy;
+import io.walrus.metadata.raft.RaftMetadata;
+import io.walrus.node.NodeOptions;
+import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.PeerSecurity;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/** Checks that the links between the nodes protect the cluster's policy. */
+final class PeerChecks {
+    private static final System.Logger LOG = System.getLogger(PeerChecks.class.getName());
+
+    private PeerChecks() {}
+
+    /** Fails if the node must not serve clients, and otherwise lets changes be checked too. */
+    static Future<Void> start(NodeOptions options, RaftMetadata metadata, AccessControl access) {
+        access.watchPeers(() -> current(options, metadata));
+        AccessPolicy policy = metadata.view().access();
+        if (policy.isEnforced() && options.clusterSecret().isEmpty()) {
+            return Future.failedFuture(
+                    new IllegalArgumentException(
+                            "the cluster enforces logins, but this node has no secret; "
+                                    + PeerSecurity.SECRET_ADVICE));
+        }
+        if (!policy.users().isEmpty()) {
+            access.peerSecurity()
+                    .passwordRisk()
+                    .ifPresent(risk -> LOG.log(System.Logger.Level.WARNING, risk));
+        }
+        return Future.succeededFuture();
+    }
+
+    private static PeerSecurity current(NodeOptions options, RaftMetadata metadata) {
+        var addresses = new TreeMap<Integer, String>();
+        metadata.view().nodes().forEach((id, node) -> addresses.put(id, node.raftAddress()));
+        Predicate<Integer> usesTls =
+                id ->
+                        options.raftTls().equals("required")
+                                || metadata.status().encrypted().getOrDefault(id, false);
+        return new PeerSecurity(
+                !options.clusterSecret().isEmpty(),
+                PeerSecurity.exposed(options.nodeId(), addresses, usesTls));
+    }
+}

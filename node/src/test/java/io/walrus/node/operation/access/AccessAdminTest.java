@@ -1,0 +1,168 @@
+package io.walrus.node.operation.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.walrus.cli.access.PolicyCalls;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.client.WalrusClientOptions;
+import io.walrus.internal.Policy;
+import io.walrus.metadata.AccessPolicy;
+import io.walrus.metadata.Acl;
+import io.walrus.metadata.Acl.Operation;
+import io.walrus.metadata.Acl.Permission;
+import io.walrus.metadata.Acl.Resource;
+import io.walrus.metadata.ChangeAccess;
+import io.walrus.metadata.codec.MetadataCodec;
+import io.walrus.node.NodeFixture;
+import io.walrus.node.Policies;
+import io.walrus.node.RawClient;
+import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.PeerSecurity;
+import io.walrus.node.security.access.ScramVerifier;
+import io.walrus.node.security.access.ScramVerifier.Mechanism;
+import io.walrus.node.security.access.Tokens;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AccessAdminTest {
+    private static final Acl GRANT = Acl.allow("shop", Operation.READ, Resource.TOPIC, "*");
+
+    @Test
+    void policyOfManyPagesAndProposalsIsCopiedWhole(@TempDir Path dir) {
+        String verifier = ScramVerifier.of(Mechanism.SHA_256, "password").text();
+        List<String> names = IntStream.range(1_000, 2_001).mapToObj(i -> "u" + i).toList();
+        var policy =
+                new Policy(
+                        Optional.of(false),
+                        names.stream()
+                                .map(
+                                        name ->
+                                                new Policy.User(
+                                                        name,
+                                                        Optional.empty(),
+                                                        Map.of("SCRAM-SHA-256", verifier)))
+                                .toList(),
+                        names.stream()
+                                .map(
+                                        name ->
+                                                Acl.allow(
+                                                        name,
+                                                        Operation.READ,
+                                                        Resource.GROUP,
+                                                        "ö".repeat(600)))
+                                .map(PolicyForms::ruleOf)
+                                .toList(),
+                        names.stream()
+                                .map(name -> new Policy.Quota(name, AccessPolicy.PRODUCE_RATE, 0.5))
+                                .toList());
+        try (NodeFixture node = NodeFixture.start(dir);
+                var server =
+                        new ServerConnection(
+                                new WalrusClientOptions()
+                                        .setAddresses("127.0.0.1:" + node.node().clientPort()))) {
+            var calls = new PolicyCalls(server::call);
+            calls.apply(policy);
+
+            assertThat(calls.read(true)).isEqualTo(policy);
+            assertThat(calls.read(false).users())
+                    .allMatch(user -> user.verifiers().equals(Map.of("SCRAM-SHA-256", "")));
+            assertThat(node.node().view().toString()).doesNotContain(verifier);
+
+            String ada = Policies.createUser(node.node(), "ada", "password");
+            Policies.add(
+                    node.node(),
+                    Acl.allow("ada", Operation.DESCRIBE, Resource.CLUSTER, Acl.CLUSTER_NAME));
+            try (RawClient client = node.connect()) {
+                client.ask("AUTH " + ada);
+                assertThat(client.ask("POLICY {\"part\":\"users\"}")).contains("u1000");
+                assertThat(client.ask("POLICY {\"part\":\"users\",\"with_verifiers\":true}"))
+                        .startsWith("ERR FORBIDDEN");
+                for (String malformed :
+                        List.of(
+                                "POLSET {\"set\":{\"users\":\"hunter2\"}}",
+                                "POLSET hunter2",
+                                "POLSET null",
+                                "POLICY {}",
+                                "POLCHECK []")) {
+                    assertThat(client.ask(malformed))
+                            .startsWith("ERR BAD_REQUEST")
+                            .doesNotContain("hunter2");
+                }
+            }
+        }
+    }
+
+    @Test
+    void largeChangeStoresDenialsBeforeGrants() {
+        var acls = new ArrayList<>(List.of(GRANT));
+        for (int i = 0; i < 500; i++) {
+            acls.add(
+                    Acl.allow("shop", Operation.READ, Resource.TOPIC, i + "\1".repeat(1_000))
+                            .denied());
+        }
+        List<ChangeAccess> parts = ChangeParts.split(ChangeAccess.ofAcls(acls, List.of()));
+
+        assertThat(parts)
+                .allMatch(part -> new MetadataCodec().encode("command", part).length < 1_000_000);
+        assertThat(parts).flatMap(ChangeAccess::added).hasSameSizeAs(acls).endsWith(GRANT);
+    }
+
+    @Test
+    void passwordsNeedTlsBetweenMachines() {
+        Map<Integer, String> remote = Map.of(1, "a.invalid:1", 2, "b.invalid:1");
+        assertThat(
+                        PeerSecurity.exposed(
+                                1,
+                                Map.of(1, "127.0.0.2:1", 2, "[::1]:1", 3, "localhost:1"),
+                                id -> false))
+                .isEmpty();
+        assertThat(PeerSecurity.exposed(1, remote, id -> id == 2)).isEmpty();
+        AccessControl control = AccessControl.of(Tokens::open);
+        control.watchPeers(
+                () -> new PeerSecurity(true, PeerSecurity.exposed(1, remote, id -> false)));
+
+        assertThatThrownBy(
+                        () ->
+                                ChangeRules.checked(
+                                        credential(
+                                                Optional.of(
+                                                        ScramVerifier.of(Mechanism.SHA_256, "p")
+                                                                .text())),
+                                        control))
+                .hasMessageContainingAll("node 2", "--raft-tls required");
+        assertThat(ChangeRules.checked(credential(Optional.empty()), control).credentials())
+                .hasSize(1);
+    }
+
+    @Test
+    void aclsThatKafkaAcceptsAreStoredUnchanged() {
+        var acl =
+                new Acl(
+                        "Group:ops",
+                        "localhost",
+                        Resource.TOPIC,
+                        Acl.Pattern.PREFIXED,
+                        "a b*",
+                        Operation.CLUSTER_ACTION,
+                        Permission.ALLOW);
+
+        assertThat(
+                        ChangeRules.checked(
+                                        ChangeAccess.ofAcls(List.of(acl), List.of()),
+                                        AccessControl.of(Tokens::open))
+                                .added())
+                .containsExactly(acl);
+    }
+
+    private static ChangeAccess credential(Optional<String> verifier) {
+        return ChangeAccess.ofCredentials(
+                List.of(new ChangeAccess.Credential("ada", "SCRAM-SHA-256", verifier)));
+    }
+}
