@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.admin;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
@@ -60,6 +61,7 @@ public final class AdminApis {
 
     /** The replicas of a partition change at a rollover, which is a single step. */
     private static CompletionStage<ApiMessage> noReassignments(KafkaRequest request) {
+        request.rights().requireOnCluster(Operation.DESCRIBE);
         return CompletableFuture.completedStage(
                 new ListPartitionReassignmentsResponseData().setErrorMessage(null));
     }

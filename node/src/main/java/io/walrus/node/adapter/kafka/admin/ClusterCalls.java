@@ -1,9 +1,11 @@
 package io.walrus.node.adapter.kafka.admin;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.adapter.kafka.group.GroupConfigs;
@@ -125,27 +127,54 @@ final class ClusterCalls {
         };
     }
 
-    /** Returns a topic that the client may change, or throws Kafka's exception. */
-    TopicMetadata toAdminister(ClusterMetadata view, String name) {
-        TopicMetadata topic = toDescribe(view, name);
-        requireAdmin(name);
+    KafkaRights rights() {
+        return request.rights();
+    }
+
+    /**
+     * Returns a topic on which the client may perform an operation, or throws Kafka's exception. A
+     * token with any right on the name learns whether the topic exists.
+     */
+    TopicMetadata topicFor(Operation operation, ClusterMetadata view, String name) {
+        return find(view, name, rights().isToken() ? Operation.DESCRIBE : operation, operation);
+    }
+
+    /** As in Kafka, the right to delete on the cluster covers every topic. */
+    TopicMetadata toDelete(ClusterMetadata view, String name) {
+        return rights().mayOnCluster(Operation.DELETE)
+                ? existing(view, name)
+                : find(view, name, Operation.DESCRIBE, Operation.DELETE);
+    }
+
+    void requireMayCreate(String name) {
+        if (!rights().mayCreate(name)) {
+            throw forbidden(Operation.CREATE);
+        }
+    }
+
+    private TopicMetadata find(
+            ClusterMetadata view, String name, Operation toLookUp, Operation toUse) {
+        if (!rights().mayOnTopic(toLookUp, name)) {
+            throw forbidden(toLookUp);
+        }
+        TopicMetadata topic = existing(view, name);
+        if (!rights().mayOnTopic(toUse, name)) {
+            throw forbidden(toUse);
+        }
         return topic;
     }
 
-    /** Only a client with some right on the name learns whether the topic exists. */
-    TopicMetadata toDescribe(ClusterMetadata view, String name) {
-        if (!request.rights().mayDescribe(name)) {
-            throw new TopicAuthorizationException("the token has no right on this topic");
-        }
+    private static TopicMetadata existing(ClusterMetadata view, String name) {
         return KafkaTopics.topic(view, name)
                 .orElseThrow(() -> new UnknownTopicOrPartitionException("there is no such topic"));
     }
 
-    void requireAdmin(String name) {
-        if (!request.rights().mayAdminister(name)) {
-            throw new TopicAuthorizationException(
-                    "this requires the 'admin' right on the topic; rights are set in the node's"
-                            + " tokens file");
-        }
+    /** Omits the topic's name, because the client may know only its id. */
+    private TopicAuthorizationException forbidden(Operation operation) {
+        String forToken =
+                operation == Operation.DESCRIBE
+                        ? "the token has no right on this topic"
+                        : "this requires the 'admin' right on the topic; rights are set in the node's tokens file";
+        return new TopicAuthorizationException(rights().explain(operation, "this topic", forToken));
     }
 }

@@ -6,6 +6,7 @@ import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
 import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.PartitionCommand;
@@ -88,9 +89,13 @@ final class ConfigApis {
     private CompletionStage<List<ConfigValue>> valuesOf(
             ClusterCalls calls, ClusterMetadata view, DescribeConfigsResource resource) {
         String name = resource.resourceName();
+        if (belongsToCluster(resource.resourceType())) {
+            calls.rights().requireOnCluster(Operation.DESCRIBE_CONFIGS);
+        }
         return switch (ConfigResource.Type.forId(resource.resourceType())) {
             case TOPIC ->
-                    CompletableFuture.completedStage(ofTopic(view, calls.toDescribe(view, name)));
+                    CompletableFuture.completedStage(
+                            ofTopic(view, calls.topicFor(Operation.DESCRIBE_CONFIGS, view, name)));
             case BROKER -> CompletableFuture.completedStage(ofBroker(view, name));
             case GROUP ->
                     calls.groupConfigs()
@@ -320,11 +325,14 @@ final class ConfigApis {
 
     private List<MetadataCommand> commandsFor(
             ClusterCalls calls, ClusterMetadata view, Change change) {
+        if (belongsToCluster(change.type()) && !calls.rights().isToken()) {
+            calls.rights().requireOnCluster(Operation.ALTER_CONFIGS);
+        }
         if (change.type() != ConfigResource.Type.TOPIC.id()) {
             throw new InvalidRequestException(
                     "only the configs of topics and groups can be changed; a broker's are options of 'walrus node'");
         }
-        TopicMetadata topic = calls.toAdminister(view, change.name());
+        TopicMetadata topic = calls.topicFor(Operation.ALTER_CONFIGS, view, change.name());
         SortedMap<String, String> edited =
                 change.replacesAll() ? new TreeMap<>() : TopicConfigs.setOn(topic);
         Set<String> names = new HashSet<>();
@@ -359,6 +367,13 @@ final class ConfigApis {
                     throw new InvalidRequestException(
                             "got the unknown config operation " + edit.operation());
         }
+    }
+
+    private static boolean belongsToCluster(byte type) {
+        return switch (ConfigResource.Type.forId(type)) {
+            case BROKER, BROKER_LOGGER, CLIENT_METRICS -> true;
+            default -> false;
+        };
     }
 
     /** These requests carry no timeout. */

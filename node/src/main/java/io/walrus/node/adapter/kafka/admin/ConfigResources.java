@@ -1,8 +1,10 @@
 package io.walrus.node.adapter.kafka.admin;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.task.Stages;
@@ -27,9 +29,9 @@ final class ConfigResources {
 
     /** Kafka requires a right on the cluster, and its tools continue without the list. */
     CompletionStage<ListConfigResourcesResponseData> list(KafkaRequest request) {
-        if (!request.rights().mayAdministerAll()) {
-            throw Errors.CLUSTER_AUTHORIZATION_FAILED.exception();
-        }
+        // The list names every topic, so a token must be an administrator.
+        KafkaRights rights = request.rights();
+        rights.requireOnCluster(rights.isToken() ? Operation.ALTER : Operation.DESCRIBE_CONFIGS);
         Set<Byte> supported =
                 ((ListConfigResourcesRequest) request.body()).supportedResourceTypes();
         List<Byte> asked = request.data(ListConfigResourcesRequestData.class).resourceTypes();

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.admin;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
@@ -14,7 +15,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
-import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData.TopicPartitions;
@@ -37,11 +37,7 @@ final class ElectionApi {
 
     CompletionStage<ElectLeadersResponseData> elect(KafkaRequest request) {
         ElectLeadersRequestData data = request.data(ElectLeadersRequestData.class);
-        if (!request.rights().mayAdministerAll()) {
-            throw new ClusterAuthorizationException(
-                    "this requires the 'admin' right on all topics; rights are set in the node's"
-                            + " tokens file");
-        }
+        request.rights().requireOnCluster(Operation.ALTER);
         boolean isPreferred = data.electionType() == ElectionType.PREFERRED.value;
         if (!isPreferred && data.electionType() != ElectionType.UNCLEAN.value) {
             throw new InvalidRequestException(

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.admin;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
@@ -36,6 +37,7 @@ final class LogDirsApi {
 
     /** A node that cannot catch up still knows what is on its disk. */
     CompletionStage<DescribeLogDirsResponseData> describe(KafkaRequest request) {
+        request.rights().requireOnCluster(Operation.DESCRIBE);
         return RequestParts.onEventLoop(request, services.metadata().catchUp())
                 .thenCompose(isCurrent -> measure(asked(request, services.metadata().view())))
                 .thenApply(result -> new DescribeLogDirsResponseData().setResults(List.of(result)));
@@ -48,10 +50,11 @@ final class LogDirsApi {
                         ? KafkaTopics.all(view).stream()
                                 .flatMap(topic -> view.partitionsOf(topic.name()).stream())
                         : topics.stream().flatMap(topic -> partitionsOf(view, topic));
+        boolean listsAll = request.rights().mayListAll();
         Set<Long> seen = new HashSet<>();
         return partitions
                 .filter(one -> seen.add(one.id()))
-                .filter(one -> request.rights().mayDescribe(one.topicName()))
+                .filter(one -> listsAll || request.rights().mayDescribe(one.topicName()))
                 .toList();
     }
 

@@ -5,7 +5,6 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.Brokers;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
-import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.operation.topic.NewTopic;
@@ -14,7 +13,6 @@ import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
@@ -79,7 +76,7 @@ final class MetadataApi {
                                     "Walrus has no controller endpoints; use bootstrap.servers"));
         }
         if (data.includeClusterAuthorizedOperations()) {
-            reply.setClusterAuthorizedOperations(operationsOnCluster(request.rights()));
+            reply.setClusterAuthorizedOperations(request.rights().operationsOnCluster());
         }
         return catchUp(request).thenApply(isCurrent -> withBrokers(reply, isCurrent));
     }
@@ -129,12 +126,14 @@ final class MetadataApi {
         List<String> toCreate = new ArrayList<>();
         for (MetadataRequestTopic topic : asked) {
             String name = topic.name();
-            if (hasId(topic) || KafkaTopics.topic(view, name).isPresent()) {
+            if (hasId(topic)
+                    || !request.rights().mayDescribe(name)
+                    || KafkaTopics.topic(view, name).isPresent()) {
                 continue;
             }
             if (!KafkaTopics.isVisible(name)) {
                 errors.put(name, Errors.INVALID_TOPIC_EXCEPTION);
-            } else if (creates && !request.rights().mayAdminister(name)) {
+            } else if (creates && !request.rights().mayCreate(name)) {
                 errors.put(name, Errors.TOPIC_AUTHORIZATION_FAILED);
             } else if (creates || !isCurrent) {
                 errors.put(name, Errors.LEADER_NOT_AVAILABLE);
@@ -200,7 +199,7 @@ final class MetadataApi {
                                     : describer.byName(topic.name(), missing));
         }
         if (request.data(MetadataRequestData.class).includeClusterAuthorizedOperations()) {
-            reply.setClusterAuthorizedOperations(operationsOnCluster(request.rights()));
+            reply.setClusterAuthorizedOperations(request.rights().operationsOnCluster());
         }
         return reply;
     }
@@ -257,7 +256,7 @@ final class MetadataApi {
                                             .toList());
             if (request.data(MetadataRequestData.class).includeTopicAuthorizedOperations()) {
                 described.setTopicAuthorizedOperations(
-                        operationsOn(topic.name(), request.rights()));
+                        request.rights().operationsOnTopic(topic.name()));
             }
             return described;
         }
@@ -290,46 +289,5 @@ final class MetadataApi {
 
     private static MetadataResponseTopic failed(Errors error) {
         return new MetadataResponseTopic().setErrorCode(error.code());
-    }
-
-    private static int operationsOn(String topic, KafkaRights rights) {
-        Set<AclOperation> allowed =
-                EnumSet.of(AclOperation.DESCRIBE, AclOperation.DESCRIBE_CONFIGS);
-        if (rights.mayRead(topic)) {
-            allowed.add(AclOperation.READ);
-        }
-        if (rights.mayWrite(topic)) {
-            allowed.add(AclOperation.WRITE);
-        }
-        if (rights.mayAdminister(topic)) {
-            Collections.addAll(
-                    allowed,
-                    AclOperation.CREATE,
-                    AclOperation.DELETE,
-                    AclOperation.ALTER,
-                    AclOperation.ALTER_CONFIGS);
-        }
-        return bitsOf(allowed);
-    }
-
-    private static int operationsOnCluster(KafkaRights rights) {
-        Set<AclOperation> allowed =
-                EnumSet.of(
-                        AclOperation.DESCRIBE,
-                        AclOperation.DESCRIBE_CONFIGS,
-                        AclOperation.IDEMPOTENT_WRITE);
-        if (rights.mayAdministerAll()) {
-            Collections.addAll(
-                    allowed,
-                    AclOperation.CREATE,
-                    AclOperation.ALTER,
-                    AclOperation.ALTER_CONFIGS,
-                    AclOperation.CLUSTER_ACTION);
-        }
-        return bitsOf(allowed);
-    }
-
-    private static int bitsOf(Set<AclOperation> operations) {
-        return operations.stream().mapToInt(operation -> 1 << operation.code()).sum();
     }
 }

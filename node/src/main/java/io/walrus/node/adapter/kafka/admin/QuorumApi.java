@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.admin;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
@@ -30,6 +31,7 @@ final class QuorumApi {
     }
 
     CompletionStage<DescribeQuorumResponseData> describe(KafkaRequest request) {
+        request.rights().requireOnCluster(Operation.DESCRIBE);
         DescribeQuorumRequestData data = request.data(DescribeQuorumRequestData.class);
         return services.metadata().catchUp().thenApply(isCurrent -> reply(data, isCurrent));
     }

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.admin;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.TopicKind;
@@ -96,7 +97,7 @@ final class TopicApis {
             boolean validatesOnly,
             CreatableTopicResult result) {
         String name = topic.name();
-        calls.requireAdmin(name);
+        calls.requireMayCreate(name);
         if (!KafkaTopics.isVisible(name)) {
             throw new InvalidTopicException(
                     "a topic name must have 1 to 249 characters from A-Z a-z 0-9 . _ -, and must"
@@ -117,16 +118,13 @@ final class TopicApis {
         var retention =
                 TopicConfigs.ruleFor(settings, Map.of(), Optional.empty(), view.retention());
         int actualReplicas = Math.min(view.replicasOf(replicas), view.nodes().size());
-        result.setNumPartitions(partitions).setReplicationFactor((short) actualReplicas);
         result.setErrorMessage(null);
-        for (ConfigValue value :
-                configs.describe(settings, retention.orElse(view.retention()), actualReplicas)) {
-            result.configs()
-                    .add(
-                            new CreatableTopicConfigs()
-                                    .setName(value.name())
-                                    .setValue(value.value())
-                                    .setConfigSource(value.source().id()));
+        if (calls.rights().mayOnTopic(Operation.DESCRIBE_CONFIGS, name)) {
+            result.setNumPartitions(partitions).setReplicationFactor((short) actualReplicas);
+            configs.describe(settings, retention.orElse(view.retention()), actualReplicas)
+                    .forEach(value -> result.configs().add(configOf(value)));
+        } else {
+            result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
         }
         if (validatesOnly) {
             return validate(assignment);
@@ -151,6 +149,13 @@ final class TopicApis {
                                     .map(services.topics()::idOf)
                                     .ifPresent(result::setTopicId);
                         });
+    }
+
+    private static CreatableTopicConfigs configOf(ConfigValue value) {
+        return new CreatableTopicConfigs()
+                .setName(value.name())
+                .setValue(value.value())
+                .setConfigSource(value.source().id());
     }
 
     private int partitionsOf(CreatableTopic topic, ReplicaAssignment assignment) {
@@ -200,7 +205,7 @@ final class TopicApis {
             ClusterMetadata view,
             CreatePartitionsTopic asked,
             boolean validatesOnly) {
-        TopicMetadata topic = calls.toAdminister(view, asked.name());
+        TopicMetadata topic = calls.topicFor(Operation.ALTER, view, asked.name());
         checkPartitions(view, topic.partitions(), asked.count());
         ReplicaAssignment assignment =
                 ReplicaAssignment.of(
@@ -299,7 +304,7 @@ final class TopicApis {
                                 .orElseThrow(Errors.UNKNOWN_TOPIC_ID::exception)
                                 .name()
                         : asked.name();
-        return calls.toAdminister(view, name);
+        return calls.toDelete(view, name);
     }
 
     private CompletionStage<DeletableTopicResult> delete(ClusterCalls calls, TopicMetadata topic) {
@@ -348,7 +353,8 @@ final class TopicApis {
 
     /** Returns the new start offset. */
     private static CompletionStage<Long> trim(ClusterCalls calls, ClusterMetadata view, Trim trim) {
-        if (!TopicConfigs.deletes(calls.toAdminister(view, trim.topic()).settings())) {
+        if (!TopicConfigs.deletes(
+                calls.topicFor(Operation.DELETE, view, trim.topic()).settings())) {
             throw Errors.POLICY_VIOLATION.exception();
         }
         TopicMetadata partition =

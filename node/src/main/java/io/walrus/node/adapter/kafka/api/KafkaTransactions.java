@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.api;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.Optional;
@@ -17,10 +18,9 @@ public final class KafkaTransactions {
     private KafkaTransactions() {}
 
     /** Throws Kafka's exception unless the id is valid, and the connection may use it. */
-    public static String checkedId(KafkaRequest request, @Nullable String id) {
-        if (id == null || !request.rights().mayUseTransactionalId(id)) {
-            throw Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.exception(
-                    "expected a transactional id that this token may use; add the id to its 'transactions' in the node's tokens file");
+    public static String checkedId(KafkaRequest request, Operation operation, @Nullable String id) {
+        if (id == null || !request.rights().mayOnTransactionalId(operation, id)) {
+            throw request.rights().refusalOnTransactionalId(operation);
         }
         try {
             TransactionalProducer.checkId(id);
@@ -33,7 +33,7 @@ public final class KafkaTransactions {
     /** Returns the producer that a request names. Throws like {@link #checkedId}. */
     public static TransactionalProducer producerOf(
             KafkaRequest request, @Nullable String id, long producerId, short epoch) {
-        String checked = checkedId(request, id);
+        String checked = checkedId(request, Operation.WRITE, id);
         if (producerId < 0 || epoch < 0) {
             throw Errors.INVALID_PRODUCER_ID_MAPPING.exception(
                     "expected a producer id and an epoch of at least 0, got %d and %d"

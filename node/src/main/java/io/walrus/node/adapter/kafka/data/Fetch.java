@@ -22,6 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -64,6 +65,7 @@ final class Fetch {
     private final List<PartitionFetch> fetches = new CopyOnWriteArrayList<>();
     private final @Nullable FetchSession session;
     private final Waiters.Waiter waiter;
+    private final BooleanSupplier haveRightsChanged;
     private final FetchResponseData response = new FetchResponseData();
     private final CompletableFuture<KafkaReply> reply = new CompletableFuture<>();
 
@@ -94,6 +96,7 @@ final class Fetch {
         this.data = request.data(FetchRequestData.class);
         this.isolation = PartitionReads.isolationOf(data.isolationLevel());
         this.reads = reads;
+        this.haveRightsChanged = request.rights().watch();
         this.waiter = services.plane().waiters().add(this::wake);
         this.partitionReads = new PartitionReads(services, request);
         this.budget = services.memory().budget(NodeMemory.Use.REPLIES);
@@ -297,6 +300,9 @@ final class Fetch {
     }
 
     private void answer() {
+        if (hasLostRight()) {
+            fetches.forEach(fetch -> fetch.withholdIfForbidden(request.rights()));
+        }
         fetches.forEach(PartitionFetch::finish);
         List<PartitionFetch> behind =
                 fetches.stream().filter(PartitionFetch::isCatchingUp).toList();
@@ -312,7 +318,12 @@ final class Fetch {
     }
 
     private boolean mustNotWait() {
-        return !request.isConnected() || (replyBytes > 0 && spareBytes() <= 0);
+        return !request.isConnected() || (replyBytes > 0 && spareBytes() <= 0) || hasLostRight();
+    }
+
+    private boolean hasLostRight() {
+        return haveRightsChanged.getAsBoolean()
+                && fetches.stream().anyMatch(fetch -> fetch.isForbidden(request.rights()));
     }
 
     /** Asks for another round, since entries may have arrived during the first one. */

@@ -247,6 +247,26 @@ final class PartitionFetch {
         return null;
     }
 
+    boolean isForbidden(KafkaRights rights) {
+        return topic != null && !rights.mayRead(topic);
+    }
+
+    /** Drops what was read before the client lost its right. */
+    void withholdIfForbidden(KafkaRights rights) {
+        if (isForbidden(rights)) {
+            records.release();
+            records = reads.emptyAt(wanted.fetchOffset(), records.isolation());
+            Errors error =
+                    rights.mustLogInAgain()
+                            ? Errors.NOT_LEADER_OR_FOLLOWER
+                            : Errors.TOPIC_AUTHORIZATION_FAILED;
+            result.setErrorCode(error.code())
+                    .setHighWatermark(-1)
+                    .setLastStableOffset(-1)
+                    .setLogStartOffset(-1);
+        }
+    }
+
     /**
      * Records that were read before an error are returned; the next fetch meets the error again.
      */

@@ -51,7 +51,7 @@ final class ProducerQuery {
                                                     partitions.find(
                                                             topic.name(),
                                                             index,
-                                                            request.rights()::mayDescribe))
+                                                            request.rights()::maySeeProducers))
                                     .thenCompose(
                                             partition ->
                                                     reads.readCurrent(

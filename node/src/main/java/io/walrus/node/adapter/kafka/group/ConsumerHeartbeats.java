@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -59,8 +60,12 @@ final class ConsumerHeartbeats {
         }
         if (data.subscribedTopicNames() != null) {
             for (String topic : data.subscribedTopicNames()) {
-                if (!rights.mayRead(topic)) {
-                    throw new TopicAuthorizationException("this token may not read topic " + topic);
+                if (!rights.maySubscribe(topic)) {
+                    throw new TopicAuthorizationException(
+                            rights.explain(
+                                    Operation.DESCRIBE,
+                                    "topic " + topic,
+                                    "this token may not read topic " + topic));
                 }
             }
         }

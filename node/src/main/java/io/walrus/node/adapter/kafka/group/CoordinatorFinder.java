@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.SegmentMetadata;
@@ -58,9 +59,10 @@ final class CoordinatorFinder {
             return CompletableFuture.completedStage(answer(request, key -> refuse(data.keyType())));
         }
         List<String> groups =
-                request.version() >= FindCoordinatorRequest.MIN_BATCHED_VERSION
-                        ? data.coordinatorKeys()
-                        : List.of(data.key());
+                keysOf(request).stream().filter(group -> mayFind(request, group)).toList();
+        if (groups.isEmpty()) {
+            return refuseAll(request);
+        }
         return createTopic()
                 .thenCompose(created -> awaitBrokers(groups).thenApply(waited -> created))
                 .thenApply(
@@ -109,6 +111,9 @@ final class CoordinatorFinder {
     }
 
     private CompletionStage<FindCoordinatorResponseData> findForTransactions(KafkaRequest request) {
+        if (keysOf(request).stream().noneMatch(id -> mayFind(request, id))) {
+            return refuseAll(request);
+        }
         return services.transactions()
                 .prepare()
                 .thenApply(done -> Reply.ok())
@@ -128,9 +133,9 @@ final class CoordinatorFinder {
     /** Any broker can serve a producer, but the coordinator's own node saves a hop. */
     private Coordinator transactionCoordinator(KafkaRequest request, String id, Reply prepared) {
         try {
-            KafkaTransactions.checkedId(request, id);
+            KafkaTransactions.checkedId(request, Operation.DESCRIBE, id);
         } catch (ApiException refused) {
-            return error(Errors.forException(refused), String.valueOf(refused.getMessage()));
+            return error(refused);
         }
         if (prepared instanceof Reply.Err err) {
             // With this code, the Java producer and librdkafka give up at once and show the
@@ -225,8 +230,43 @@ final class CoordinatorFinder {
                                                 .formatted(leader)));
     }
 
+    private static List<String> keysOf(KafkaRequest request) {
+        var data = request.data(FindCoordinatorRequestData.class);
+        return request.version() >= FindCoordinatorRequest.MIN_BATCHED_VERSION
+                ? data.coordinatorKeys()
+                : List.of(data.key());
+    }
+
+    private static boolean asksFor(KafkaRequest request, CoordinatorType type) {
+        return request.data(FindCoordinatorRequestData.class).keyType() == type.id();
+    }
+
+    private static boolean mayFind(KafkaRequest request, String key) {
+        if (asksFor(request, CoordinatorType.TRANSACTION)) {
+            return request.rights().mayOnTransactionalId(Operation.DESCRIBE, key);
+        }
+        return !asksFor(request, CoordinatorType.GROUP)
+                || request.rights().mayOnGroupId(Operation.DESCRIBE, key);
+    }
+
+    /** A client without any right must not make the node create an internal topic. */
+    private static CompletionStage<FindCoordinatorResponseData> refuseAll(KafkaRequest request) {
+        return CompletableFuture.completedStage(answer(request, key -> forbidden(request, key)));
+    }
+
+    private static Coordinator forbidden(KafkaRequest request, String key) {
+        return error(
+                asksFor(request, CoordinatorType.GROUP)
+                        ? request.rights().refusalOnGroup(Operation.DESCRIBE, key)
+                        : request.rights().refusalOnTransactionalId(Operation.DESCRIBE));
+    }
+
     private static Coordinator unavailable(String message) {
         return error(Errors.COORDINATOR_NOT_AVAILABLE, message);
+    }
+
+    private static Coordinator error(ApiException refusal) {
+        return error(Errors.forException(refusal), String.valueOf(refusal.getMessage()));
     }
 
     private static Coordinator error(Errors error, String message) {
@@ -239,15 +279,17 @@ final class CoordinatorFinder {
 
     private static FindCoordinatorResponseData answer(
             KafkaRequest request, Function<String, Coordinator> find) {
+        Function<String, Coordinator> checked =
+                key -> mayFind(request, key) ? find.apply(key) : forbidden(request, key);
         var data = request.data(FindCoordinatorRequestData.class);
         if (request.version() >= FindCoordinatorRequest.MIN_BATCHED_VERSION) {
             return new FindCoordinatorResponseData()
                     .setCoordinators(
                             Batches.distinct(data.coordinatorKeys(), key -> key).stream()
-                                    .map(key -> find.apply(key).setKey(key))
+                                    .map(key -> checked.apply(key).setKey(key))
                                     .toList());
         }
-        Coordinator found = find.apply(data.key());
+        Coordinator found = checked.apply(data.key());
         return new FindCoordinatorResponseData()
                 .setErrorCode(found.errorCode())
                 .setErrorMessage(found.errorMessage())

@@ -2,13 +2,17 @@ package io.walrus.node.adapter.kafka.group;
 
 import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.internal.OffsetsChange;
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.ViewChange;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
+import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -30,13 +34,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
 import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
-import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.InvalidGroupIdException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -73,6 +76,7 @@ final class Coordinators implements AutoCloseable {
     private final MetadataService metadata;
     private final KafkaTopics topics;
     private final Scheduler scheduler;
+    private final Waiters waiters;
     private final ClusterClock clock;
     private final FailingRequests outcomes;
     private final Shard.Settings settings;
@@ -92,6 +96,7 @@ final class Coordinators implements AutoCloseable {
             MetadataService metadata,
             KafkaTopics topics,
             Scheduler scheduler,
+            Waiters waiters,
             ClusterClock clock,
             FailingRequests outcomes,
             Executor thread,
@@ -100,6 +105,7 @@ final class Coordinators implements AutoCloseable {
         this.metadata = metadata;
         this.topics = topics;
         this.scheduler = scheduler;
+        this.waiters = waiters;
         this.clock = clock;
         this.outcomes = outcomes;
         this.settings = settings;
@@ -120,39 +126,85 @@ final class Coordinators implements AutoCloseable {
     /**
      * Runs {@code work} on the coordinator's thread. Fails with the exception that Kafka uses if
      * this node cannot answer for the group, or if the client may not use it.
-     *
-     * @param api names the request in the health check, if it keeps failing
-     * @param mayUse must accept all {@linkplain Shard#topicsOf topics} of the group
      */
     <T> CompletionStage<T> run(
-            ApiKeys api,
+            KafkaRequest request,
+            Operation operation,
             String group,
-            Predicate<String> mayUse,
             Function<Shard, CompletionStage<T>> work) {
-        if (group.length() > GROUP_ID_LENGTH_MAX) {
-            return CompletableFuture.failedStage(tooLong(group));
+        KafkaRights rights = request.rights();
+        if (!rights.mayOnGroupId(operation, group)) {
+            return CompletableFuture.failedStage(rights.refusalOnGroup(operation, group));
         }
-        return run(
-                api,
-                CoordinatorTopic.indexOf(group),
+        return runUnchecked(
+                request.body().apiKey(),
+                group,
                 shard -> {
-                    if (!shard.allows(group, mayUse)) {
-                        throw forbidden(group);
+                    if (!shard.allows(rights, operation, group)) {
+                        throw rights.refusalOnGroup(operation, group);
                     }
                     return work.apply(shard);
                 });
+    }
+
+    /**
+     * Runs a request that waits for other members, and fails it once its client may no longer read
+     * the group. The member then stays until its session expires, as if it had disconnected.
+     */
+    <T> CompletionStage<T> runWhileAllowed(
+            KafkaRequest request, String group, Function<Shard, CompletionStage<T>> work) {
+        KafkaRights rights = request.rights();
+        BooleanSupplier haveChanged = rights.watch();
+        var answer = new CompletableFuture<T>();
+        Function<Shard, CompletionStage<T>> watched =
+                shard ->
+                        rechecking(
+                                work.apply(shard),
+                                () -> !answer.isDone() && haveChanged.getAsBoolean(),
+                                () -> failIfForbidden(shard, rights, group, answer));
+        Stages.relay(run(request, Operation.READ, group, watched), answer);
+        return answer;
+    }
+
+    /** Runs a check on the coordinator's thread while it is due, and once before the result. */
+    private <T> CompletionStage<T> rechecking(
+            CompletionStage<T> result, BooleanSupplier isDue, Runnable check) {
+        Waiters.Waiter waiter = waiters.add(() -> thread.execute(check)).whenAbandoned(isDue);
+        return result.whenComplete(
+                (value, failure) -> {
+                    waiter.cancel();
+                    if (isDue.getAsBoolean()) {
+                        check.run();
+                    }
+                });
+    }
+
+    private static void failIfForbidden(
+            Shard shard, KafkaRights rights, String group, CompletableFuture<?> answer) {
+        if (!shard.allows(rights, Operation.READ, group)) {
+            answer.completeExceptionally(
+                    rights.mustLogInAgain()
+                            ? Errors.NOT_COORDINATOR.exception()
+                            : rights.refusalOnGroup(Operation.READ, group));
+        }
+    }
+
+    /**
+     * Runs {@code work} on the coordinator's thread, and leaves the rights to the caller.
+     *
+     * @param api names the request in the health check, if it keeps failing
+     */
+    <T> CompletionStage<T> runUnchecked(
+            ApiKeys api, String group, Function<Shard, CompletionStage<T>> work) {
+        return group.length() > GROUP_ID_LENGTH_MAX
+                ? CompletableFuture.failedStage(tooLong(group))
+                : run(api, CoordinatorTopic.indexOf(group), work);
     }
 
     static InvalidGroupIdException tooLong(String group) {
         return new InvalidGroupIdException(
                 "expected a group id of at most %d characters, got %d"
                         .formatted(GROUP_ID_LENGTH_MAX, group.length()));
-    }
-
-    static GroupAuthorizationException forbidden(String group) {
-        return new GroupAuthorizationException(
-                "this token lacks the right for a topic that group %s reads or has offsets in; use another token or group id"
-                        .formatted(group));
     }
 
     /** Runs a ListGroups for each partition whose open segment this node leads. */

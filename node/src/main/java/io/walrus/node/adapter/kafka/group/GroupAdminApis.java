@@ -1,14 +1,13 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.task.Stages;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -56,14 +55,17 @@ final class GroupAdminApis {
 
     private static List<ListedGroup> list(Shard shard, KafkaRequest request) {
         var data = request.data(ListGroupsRequestData.class);
+        KafkaRights rights = request.rights();
+        boolean listsAll = rights.mayListAll();
         return shard
                 .kafka()
                 .listGroups(data.statesFilter(), data.typesFilter(), Shard.LATEST)
                 .stream()
                 .filter(
                         group ->
-                                shard.allows(
-                                        group.groupId(), OffsetApis.mayInspect(request.rights())))
+                                listsAll
+                                        || shard.allows(
+                                                rights, Operation.DESCRIBE, group.groupId()))
                 .map(request.replyMemory()::keep)
                 .toList();
     }
@@ -73,7 +75,7 @@ final class GroupAdminApis {
         return forEach(
                         request,
                         data.groups(),
-                        OffsetApis.mayInspect(request.rights()),
+                        Operation.DESCRIBE,
                         (shard, group) -> {
                             var found =
                                     shard.kafka()
@@ -99,16 +101,13 @@ final class GroupAdminApis {
         return forEach(
                         request,
                         data.groupIds(),
-                        OffsetApis.mayInspect(request.rights()),
+                        Operation.DESCRIBE,
                         (shard, group) -> {
                             var found =
                                     shard.kafka()
                                             .consumerGroupDescribe(List.of(group), Shard.LATEST)
                                             .get(0);
-                            if (!assignedTopics(found).allMatch(request.rights()::mayDescribe)) {
-                                throw new TopicAuthorizationException(
-                                        "the group reads a topic on which this token has no right");
-                            }
+                            requireVisibleTopics(found, request.rights());
                             if (data.includeAuthorizedOperations()) {
                                 found.setAuthorizedOperations(
                                         operations(shard, group, request.rights()));
@@ -123,6 +122,17 @@ final class GroupAdminApis {
                 .thenApply(groups -> new ConsumerGroupDescribeResponseData().setGroups(groups));
     }
 
+    private static void requireVisibleTopics(
+            ConsumerGroupDescribeResponseData.DescribedGroup group, KafkaRights rights) {
+        if (!assignedTopics(group).allMatch(rights::mayDescribe)) {
+            throw new TopicAuthorizationException(
+                    rights.explain(
+                            Operation.DESCRIBE,
+                            "every topic that the group reads",
+                            "the group reads a topic on which this token has no right"));
+        }
+    }
+
     private static Stream<String> assignedTopics(
             ConsumerGroupDescribeResponseData.DescribedGroup group) {
         return group.members().stream()
@@ -133,18 +143,14 @@ final class GroupAdminApis {
 
     /** Returns Kafka's bit set of what a client that may describe a group may do with it. */
     private static int operations(Shard shard, String group, KafkaRights rights) {
-        return 1 << AclOperation.DESCRIBE.code()
-                | (shard.allows(group, rights::mayRead) ? 1 << AclOperation.READ.code() : 0)
-                | (shard.allows(group, rights::mayAdminister)
-                        ? 1 << AclOperation.DELETE.code()
-                        : 0);
+        return rights.operationsOnGroup(operation -> shard.allows(rights, operation, group));
     }
 
     CompletionStage<DeleteGroupsResponseData> delete(KafkaRequest request) {
         return forEach(
                         request,
                         request.data(DeleteGroupsRequestData.class).groupsNames(),
-                        request.rights()::mayAdminister,
+                        Operation.DELETE,
                         (shard, group) ->
                                 shard.store(
                                                 shard.kafka()
@@ -167,18 +173,14 @@ final class GroupAdminApis {
     private <T> CompletionStage<List<T>> forEach(
             KafkaRequest request,
             List<String> groups,
-            Predicate<String> mayUse,
+            Operation operation,
             BiFunction<Shard, String, CompletionStage<T>> work,
             BiFunction<String, ApiError, T> refusal) {
         return Stages.each(
                 Batches.distinct(groups, group -> group),
                 group ->
                         coordinators
-                                .run(
-                                        request.body().apiKey(),
-                                        group,
-                                        mayUse,
-                                        shard -> work.apply(shard, group))
+                                .run(request, operation, group, shard -> work.apply(shard, group))
                                 .exceptionally(
                                         failure ->
                                                 refusal.apply(

@@ -25,6 +25,7 @@ public final class GroupApis implements AutoCloseable {
                         services.metadata(),
                         services.topics(),
                         services.scheduler(),
+                        services.plane().waiters(),
                         services.plane().clock(),
                         services.plane().failingRequests(),
                         services.groupThread(),

@@ -1,6 +1,7 @@
 package io.walrus.node.adapter.kafka.group;
 
 import io.walrus.internal.KafkaGroupRecord;
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
@@ -73,7 +74,8 @@ public final class GroupConfigs {
 
     /** Returns every config of a group, including those that have their defaults. */
     public CompletionStage<List<Value>> describe(ClusterMetadata view, String group) {
-        return read(view, group, OffsetApis.mayInspect(rights))
+        require(Operation.DESCRIBE_CONFIGS, group, List.of());
+        return read(view, group, Operation.DESCRIBE_CONFIGS)
                 .thenApply(set -> NAMES.stream().map(name -> valueOf(name, set)).toList());
     }
 
@@ -95,13 +97,14 @@ public final class GroupConfigs {
             Map<String, String> set,
             Predicate<String> isReset,
             boolean validatesOnly) {
+        require(Operation.ALTER_CONFIGS, group, List.of());
         Map<String, String> values = checked(set);
         List<KafkaGroupRecord.Config> changes =
                 NAMES.stream()
                         .filter(isReset.or(values::containsKey))
                         .map(name -> new KafkaGroupRecord.Config(group, name, values.get(name)))
                         .toList();
-        return read(view, group, rights::mayAdminister)
+        return read(view, group, Operation.ALTER_CONFIGS)
                 .thenCompose(
                         before ->
                                 validatesOnly || (before.isEmpty() && values.isEmpty())
@@ -150,7 +153,7 @@ public final class GroupConfigs {
     }
 
     private CompletionStage<Map<String, String>> read(
-            ClusterMetadata view, String group, Predicate<String> mayUse) {
+            ClusterMetadata view, String group, Operation operation) {
         if (group.isEmpty()) {
             throw new InvalidRequestException("expected the id of a group, got an empty name");
         }
@@ -164,11 +167,16 @@ public final class GroupConfigs {
                 .thenApply(
                         found -> {
                             KafkaGroupSettings settings = found.orElse(KafkaGroupSettings.NONE);
-                            if (!settings.topics().stream().allMatch(mayUse)) {
-                                throw Coordinators.forbidden(group);
-                            }
+                            require(operation, group, settings.topics());
                             return settings.configs();
                         });
+    }
+
+    /** A user is refused before the coordinator is asked, and a token once the topics are known. */
+    private void require(Operation operation, String group, List<String> topics) {
+        if (!rights.mayOnGroup(operation, group, () -> topics)) {
+            throw rights.refusalOnGroup(operation, group);
+        }
     }
 
     private CompletionStage<?> write(String group, List<KafkaGroupRecord.Config> changes) {

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -57,9 +58,9 @@ final class MemberApis {
         long bytes = sizeOf(request) + (long) ITEM_BYTES * data.protocols().size();
         requireRoom(shard, request, bytes, data.memberId().isEmpty());
         List<String> topics = Subscriptions.requestedBy(data);
-        if (!topics.stream().allMatch(request.rights()::mayRead)) {
+        if (!request.rights().mayOnGroup(Operation.READ, data.groupId(), () -> topics)) {
             // Clients do not expect TOPIC_AUTHORIZATION_FAILED here.
-            throw Coordinators.forbidden(data.groupId());
+            throw request.rights().refusalOnGroup(Operation.READ, data.groupId());
         }
         CompletionStage<JoinGroupResponseData> joined =
                 shard.await(
@@ -155,9 +156,9 @@ final class MemberApis {
         var data = request.data(ConsumerGroupHeartbeatRequestData.class);
         return coordinators
                 .run(
-                        request.body().apiKey(),
+                        request,
+                        Operation.READ,
                         data.groupId(),
-                        request.rights()::mayRead,
                         shard -> consumerHeartbeat(shard, request, data))
                 .exceptionally(
                         failure -> {
@@ -180,7 +181,7 @@ final class MemberApis {
         var result =
                 shard.image()
                         .listingOnly(
-                                request.rights()::mayRead,
+                                request.rights()::maySubscribe,
                                 () ->
                                         shard.kafka()
                                                 .consumerGroupHeartbeat(request.context(), data));
@@ -189,9 +190,13 @@ final class MemberApis {
 
     private <T> CompletionStage<T> run(
             KafkaRequest request, String group, Function<Shard, CompletionStage<T>> work) {
-        return group.isEmpty()
-                ? CompletableFuture.failedStage(Errors.INVALID_GROUP_ID.exception())
-                : coordinators.run(request.body().apiKey(), group, request.rights()::mayRead, work);
+        if (group.isEmpty()) {
+            return CompletableFuture.failedStage(Errors.INVALID_GROUP_ID.exception());
+        }
+        return switch (request.body().apiKey()) {
+            case JOIN_GROUP, SYNC_GROUP -> coordinators.runWhileAllowed(request, group, work);
+            default -> coordinators.run(request, Operation.READ, group, work);
+        };
     }
 
     private static void requireRoom(Shard shard, KafkaRequest request, long bytes, boolean isNew) {

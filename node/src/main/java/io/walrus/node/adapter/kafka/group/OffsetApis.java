@@ -1,10 +1,10 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
-import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
 import io.walrus.node.task.Stages;
@@ -85,9 +85,9 @@ final class OffsetApis {
         return known.thenCompose(
                 isUpToDate ->
                         coordinators.run(
-                                request.body().apiKey(),
+                                request,
+                                Operation.READ,
                                 data.groupId(),
-                                request.rights()::mayRead,
                                 shard -> commit(shard, request, data)));
     }
 
@@ -180,9 +180,9 @@ final class OffsetApis {
         CompletionStage<OffsetFetchResponseGroup> found =
                 isUpToDate
                         ? coordinators.run(
-                                request.body().apiKey(),
+                                request,
+                                Operation.DESCRIBE,
                                 group.groupId(),
-                                mayInspect(request.rights()),
                                 shard ->
                                         shard.confirm(
                                                 request.replyMemory()
@@ -208,11 +208,6 @@ final class OffsetApis {
         return error == Errors.COORDINATOR_NOT_AVAILABLE ? Errors.NOT_COORDINATOR : error;
     }
 
-    /** Those who may read a topic or administer it may see the groups that read it. */
-    static Predicate<String> mayInspect(KafkaRights rights) {
-        return topic -> rights.mayRead(topic) || rights.mayAdminister(topic);
-    }
-
     private OffsetFetchResponseGroup read(
             Shard shard, KafkaRequest request, OffsetFetchRequestGroup group) {
         boolean isAll = group.topics() == null;
@@ -225,7 +220,8 @@ final class OffsetApis {
         var seen = new HashMap<String, Set<Integer>>();
         for (OffsetFetchRequestTopics topic :
                 isAll ? committedTopics(shard, group) : group.topics()) {
-            Found found = find(topic.name(), topic.topicId(), mayInspect(request.rights()));
+            Found found =
+                    find(topic.name(), topic.topicId(), request.rights()::maySeeCommittedOffsets);
             if (found.error() == Errors.NONE) {
                 Set<Integer> indexes = seen.computeIfAbsent(found.name(), name -> new HashSet<>());
                 checked.topics()
@@ -308,15 +304,17 @@ final class OffsetApis {
         return response;
     }
 
-    /** Needs the admin right only on the topics that it names. */
+    /** A token needs the admin right only on the topics that the request names. */
     CompletionStage<OffsetDeleteResponseData> delete(KafkaRequest request) {
         var data = request.data(OffsetDeleteRequestData.class);
+        if (!request.rights().mayOnGroupId(Operation.DELETE, data.groupId())) {
+            throw request.rights().refusalOnGroup(Operation.DELETE, data.groupId());
+        }
         return data.groupId().isEmpty()
                 ? CompletableFuture.failedStage(Errors.INVALID_GROUP_ID.exception())
-                : coordinators.run(
+                : coordinators.runUnchecked(
                         request.body().apiKey(),
                         data.groupId(),
-                        topic -> true,
                         shard -> delete(shard, request, data));
     }
 
@@ -325,7 +323,8 @@ final class OffsetApis {
         var response = new OffsetDeleteResponse.Builder();
         var checked = new OffsetDeleteRequestData().setGroupId(data.groupId());
         for (OffsetDeleteRequestTopic topic : data.topics()) {
-            Found found = find(topic.name(), Uuid.ZERO_UUID, request.rights()::mayAdminister);
+            Found found =
+                    find(topic.name(), Uuid.ZERO_UUID, request.rights()::mayDeleteCommittedOffsets);
             var valid = new OffsetDeleteRequestTopic().setName(topic.name());
             for (OffsetDeleteRequestPartition partition : topic.partitions()) {
                 Errors error = found.errorOf(partition.partitionIndex());

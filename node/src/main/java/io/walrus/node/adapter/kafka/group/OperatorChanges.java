@@ -13,7 +13,6 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -99,8 +98,7 @@ final class OperatorChanges {
 
     /** Only Kafka's copy has the latest changes, and only the stored state has pending offsets. */
     private static boolean isUnused(Shard shard, OffsetsChange change) {
-        var all = new OffsetFetchRequestGroup().setGroupId(change.group()).setTopics(null);
-        return shard.allows(change.group(), change.topic()::equals)
-                && shard.kafka().fetchOffsets(all, Shard.LATEST).topics().isEmpty();
+        return shard.topicsOf(change.group()).stream().allMatch(change.topic()::equals)
+                && shard.committedTopicsOf(change.group()).isEmpty();
     }
 }

@@ -2,7 +2,9 @@ package io.walrus.node.adapter.kafka.group;
 
 import io.walrus.internal.CommittedOffset;
 import io.walrus.internal.KafkaGroupRecord;
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.PendingRestore;
+import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaTransactions;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
@@ -24,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.Predicate;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
@@ -197,8 +199,8 @@ final class Shard {
     }
 
     /**
-     * Returns the topics that determine the rights on a group, for every API: those to which its
-     * members subscribe, and those in which it has committed or pending offsets.
+     * Returns the topics that determine a token's rights on a group, for every API: those to which
+     * its members subscribe, and those in which it has committed or pending offsets.
      */
     Set<String> topicsOf(String group) {
         Set<String> topics = offsets.state().topicsOf(group);
@@ -206,9 +208,26 @@ final class Shard {
         return topics;
     }
 
-    /** Returns whether {@code mayUse} accepts all {@linkplain #topicsOf topics} of a group. */
-    boolean allows(String group, Predicate<String> mayUse) {
-        return topicsOf(group).stream().allMatch(mayUse);
+    boolean allows(KafkaRights rights, Operation operation, String group) {
+        return rights.mayOnGroup(
+                operation,
+                group,
+                () -> operation == Operation.DELETE ? withRestoredTopics(group) : topicsOf(group));
+    }
+
+    /** Deleting a group also deletes the offsets that a restore has added to it. */
+    private Set<String> withRestoredTopics(String group) {
+        Set<String> topics = topicsOf(group);
+        topics.addAll(committedTopicsOf(group));
+        return topics;
+    }
+
+    /** Includes the changes that are not stored yet. */
+    List<String> committedTopicsOf(String group) {
+        var all = new OffsetFetchRequestGroup().setGroupId(group).setTopics(null);
+        return kafka.fetchOffsets(all, LATEST).topics().stream()
+                .map(topic -> topic.name())
+                .toList();
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.walrus.node.adapter.kafka.group;
 
 import io.walrus.internal.CommittedOffset;
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaTransactions;
@@ -18,7 +19,6 @@ import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
@@ -58,9 +58,9 @@ final class TransactionalCommits {
         return known.thenCompose(
                         isUpToDate ->
                                 coordinators.run(
-                                        ApiKeys.TXN_OFFSET_COMMIT,
+                                        request,
+                                        Operation.READ,
                                         data.groupId(),
-                                        request.rights()::mayRead,
                                         shard -> enlistAndCommit(shard, request, producer)))
                 .exceptionally(
                         failure ->
@@ -146,18 +146,19 @@ final class TransactionalCommits {
     /**
      * The group may have changed while the transaction was looked up. Kafka also lets a producer
      * commit for a running group without naming a member. If that group has no topics, as in Kafka
-     * Connect, the offset would lock out the members that may not read its topic.
+     * Connect, a token's offset would lock out the members that may not read its topic.
      */
     private static void requireRights(
             Shard shard, KafkaRequest request, TxnOffsetCommitRequestData data) {
         String group = data.groupId();
         boolean locksMembersOut =
                 data.generationId() < 0
+                        && request.rights().isToken()
                         && !request.rights().mayAdministerAll()
                         && shard.topicsOf(group).isEmpty()
                         && GroupDescriptions.hasMembers(shard, request.context(), group);
-        if (locksMembersOut || !shard.allows(group, request.rights()::mayRead)) {
-            throw Coordinators.forbidden(group);
+        if (locksMembersOut || !shard.allows(request.rights(), Operation.READ, group)) {
+            throw request.rights().refusalOnGroup(Operation.READ, group);
         }
     }
 

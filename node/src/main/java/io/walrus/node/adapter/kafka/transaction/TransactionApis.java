@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.transaction;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
@@ -94,10 +95,13 @@ public final class TransactionApis {
             throw Errors.INVALID_REQUEST.exception();
         }
         if (data.transactionalId() == null) {
+            if (!request.rights().mayProduceIdempotently()) {
+                throw Errors.CLUSTER_AUTHORIZATION_FAILED.exception();
+            }
             return CompletableFuture.completedStage(
                     response.setProducerId(services.random().nextLong(ProducerEpoch.ID_END)));
         }
-        String id = KafkaTransactions.checkedId(request, data.transactionalId());
+        String id = KafkaTransactions.checkedId(request, Operation.WRITE, data.transactionalId());
         int timeoutMillis = data.transactionTimeoutMs();
         if (timeoutMillis < 1 || timeoutMillis > TransactionalProducer.TIMEOUT_MILLIS_MAX) {
             throw Errors.INVALID_TRANSACTION_TIMEOUT.exception();
@@ -172,12 +176,17 @@ public final class TransactionApis {
                 services.metadata().view(), partition.topic(), partition.partition());
     }
 
-    /** Only the group's coordinator knows who may use it, so TxnOffsetCommit checks that. */
+    /**
+     * Only the group's coordinator knows which tokens may use it, so TxnOffsetCommit checks that.
+     */
     private CompletionStage<AddOffsetsToTxnResponseData> addOffsets(KafkaRequest request) {
         var data = request.data(AddOffsetsToTxnRequestData.class);
         TransactionalProducer producer =
                 KafkaTransactions.producerOf(
                         request, data.transactionalId(), data.producerId(), data.producerEpoch());
+        if (!request.rights().mayOnGroupId(Operation.READ, data.groupId())) {
+            throw request.rights().refusalOnGroup(Operation.READ, data.groupId());
+        }
         return answer(
                 request,
                 GroupApis.offsetsPartitionOf(services, data.groupId())

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.transaction;
 
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
@@ -25,7 +26,7 @@ import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** ListTransactions and DescribeTransactions. A token sees only the ids that it may use. */
+/** ListTransactions and DescribeTransactions. A client sees only the ids that it may describe. */
 final class TransactionQueries {
 
     private final KafkaServices services;
@@ -42,7 +43,9 @@ final class TransactionQueries {
                         .and(
                                 report ->
                                         request.rights()
-                                                .mayUseTransactionalId(report.producer().id()));
+                                                .mayOnTransactionalId(
+                                                        Operation.DESCRIBE,
+                                                        report.producer().id()));
         var response =
                 new ListTransactionsResponseData()
                         .setUnknownStateFilters(
@@ -111,7 +114,7 @@ final class TransactionQueries {
             var result =
                     new DescribeTransactionsResponseData.TransactionState().setTransactionalId(id);
             response.transactionStates().add(result);
-            if (request.rights().mayUseTransactionalId(id)) {
+            if (request.rights().mayOnTransactionalId(Operation.DESCRIBE, id)) {
                 // The Java client gives up after COORDINATOR_NOT_AVAILABLE here.
                 result.setErrorCode(Errors.NOT_COORDINATOR.code());
                 all =

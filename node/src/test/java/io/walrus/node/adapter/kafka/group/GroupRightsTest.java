@@ -6,9 +6,11 @@ import static org.apache.kafka.common.protocol.Errors.GROUP_AUTHORIZATION_FAILED
 import static org.apache.kafka.common.protocol.Errors.NONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.internal.CommittedOffset;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
+import io.walrus.protocol.Partition;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -123,6 +125,36 @@ final class GroupRightsTest {
     void classicMemberCannotSubscribeToATopicThatItMayNotRead() {
         assertThat(errorsOf(broker.members::join, classicJoin("orders", "payments"), 5))
                 .containsOnly(GROUP_AUTHORIZATION_FAILED);
+    }
+
+    @Test
+    void deletingAGroupNeedsTheRightOnItsRestoredOffsets() {
+        var restored =
+                new CommittedOffset(
+                        GROUP,
+                        new Partition("orders", 0),
+                        broker.node.topic("orders").id(),
+                        7,
+                        CommittedOffset.RESTORED_EPOCH,
+                        "",
+                        broker.clock.latestMillis(),
+                        -1);
+        broker.coordinators
+                .runUnchecked(
+                        ApiKeys.OFFSET_COMMIT,
+                        GROUP,
+                        shard -> shard.storeOffsets(List.of(restored)))
+                .toCompletableFuture()
+                .join();
+        var delete = new DeleteGroupsRequestData().setGroupsNames(List.of(GROUP));
+
+        broker.rights = OTHER;
+        assertRefused(broker.admin::delete, delete, 2);
+        assertThat(broker.commit("payments", 0, 1)).isEqualTo(NONE);
+        assertRefused(broker.admin::delete, delete, 2);
+
+        broker.rights = OneBroker.token("none", "");
+        assertThat(errorsOf(broker.admin::delete, delete, 2)).containsOnly(NONE);
     }
 
     private void assertClosed() {

@@ -7,6 +7,7 @@ import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.OneCoordinator;
+import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.AccessGate;
@@ -97,6 +98,7 @@ final class OneBroker implements AutoCloseable {
                         node.metadata,
                         topics,
                         node.scheduler,
+                        new Waiters(node.scheduler),
                         clock,
                         outcomes,
                         thread,
@@ -255,10 +257,9 @@ final class OneBroker implements AutoCloseable {
     /** Moves the clock on the coordinator's thread, so that no timer runs halfway through. */
     void pass(long millis) {
         coordinators
-                .run(
+                .runUnchecked(
                         ApiKeys.HEARTBEAT,
                         "other",
-                        topic -> true,
                         shard -> {
                             node.scheduler.advance(millis);
                             return shard.confirm(true);
