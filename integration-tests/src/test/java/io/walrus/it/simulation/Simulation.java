@@ -76,7 +76,8 @@ final class Simulation {
                     seed % 5 == 4,
                     seed % 5 == 2,
                     seed % 4 == 1,
-                    seed % 9 == 2 || seed % 9 == 5);
+                    seed % 9 == 2 || seed % 9 == 5,
+                    seed % 13 == 4 || seed % 13 == 6);
         } catch (RuntimeException | AssertionError thrown) {
             var stack = new StringWriter();
             thrown.printStackTrace(new PrintWriter(stack));
@@ -100,7 +101,8 @@ final class Simulation {
             boolean hasDelays,
             boolean hasHoles,
             boolean isCompacted,
-            boolean hasTransactions) {
+            boolean hasTransactions,
+            boolean hasUsers) {
         var convergence = new Convergence(cluster);
         if (isNew) {
             cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
@@ -142,6 +144,11 @@ final class Simulation {
         Optional<CompactedTopic> compacted =
                 isCompacted ? Optional.of(useCompactedTopic()) : Optional.empty();
         backups.ifPresent(operator -> operator.start(compacted));
+        // Simulated connections do not serve the verb with which a backup reads the policy.
+        Optional<PolicyChanges> users =
+                hasUsers && backups.isEmpty()
+                        ? Optional.of(new PolicyChanges(clients))
+                        : Optional.empty();
         new Faults(cluster).runFor(FAULT_MILLIS);
         clients.stop();
         time.runUntil(clients::isIdle, DRAIN_MILLIS_MAX);
@@ -169,6 +176,7 @@ final class Simulation {
         kafka.forEach(KafkaPartition::check);
         impatient.forEach(KafkaEpochs::check);
         compacted.ifPresent(CompactedTopic::check);
+        users.ifPresent(PolicyChanges::check);
         cluster.awaitUnusedMemory();
         HistoryChecker.check(clients.history.history()).stream()
                 .filter(this::isPromised)
