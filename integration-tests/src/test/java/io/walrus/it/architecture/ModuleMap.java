@@ -57,7 +57,7 @@ final class ModuleMap {
             cli.input               : cli.output protocol report text
             cli.connection          : cli cli.input cli.output client protocol report text
             cli.command             : cli cli.connection cli.input cli.output client internal protocol report text
-            cli.backup              : cli cli.command cli.connection cli.input cli.output client internal protocol report text
+            cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal protocol report text
             cli.access              : cli cli.command cli.connection cli.output internal protocol report text
             cli.cursor              : cli.command cli.connection cli.output client protocol report
             cli.group               : cli.command cli.connection cli.input cli.output client internal protocol report
@@ -74,7 +74,7 @@ final class ModuleMap {
             cli.WalrusCommandLine   : cli.access cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction cli.transfer text
 
             node.security.tls       : text
-            node.security.access    : internal metadata protocol text
+            node.security.access    : internal metadata node.task node.task.logging protocol text
             node.task               : internal protocol report wal.time
             node.command.demo       : client protocol report
             node.task.logging       : internal node.task
@@ -133,9 +133,9 @@ final class ModuleMap {
             node.adapter.kafka.transaction : metadata node.adapter.kafka.api node.adapter.kafka.group node.operation.coordinator node.operation.transaction node.segment node.storage.* node.task protocol report
             node.adapter.kafka.admin : client metadata metadata.raft node.adapter.kafka.api node.adapter.kafka.group node.adapter.spi node.adapter.tcp node.assembly.data node.operation.topic node.operation.upgrade node.plane node.segment node.segment.retention node.storage.* node.task protocol report
             node.security           : node node.observe.* node.security.access node.security.tls text
-            node.adapter.kafka      : metadata metadata.lease node.adapter.kafka.admin node.adapter.kafka.api node.adapter.kafka.data node.adapter.kafka.group node.adapter.kafka.transaction node.adapter.spi node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task text
+            node.adapter.kafka      : metadata metadata.lease node.adapter.kafka.admin node.adapter.kafka.api node.adapter.kafka.data node.adapter.kafka.group node.adapter.kafka.transaction node.adapter.spi node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task protocol text
             node.command            : cli internal metadata metadata.codec metadata.raft node node.adapter.spi node.assembly.directory node.assembly.options node.command.demo node.command.doctor node.observe.* node.security.access node.storage.* node.task node.task.logging protocol report text wal wal.thread wal.tool
-            node.assembly           : internal metadata metadata.lease metadata.raft metadata.raft.classpath node node.adapter.console node.adapter.spi node.adapter.tcp node.adapter.verb node.assembly.data node.assembly.directory node.assembly.maintenance node.assembly.membership node.assembly.options node.observe.* node.operation.group node.operation.kafkagroup node.operation.transaction node.operation.upgrade node.plane node.routing node.routing.peer node.security node.security.access node.segment node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.storage.* node.task protocol report text wal
+            node.assembly           : internal metadata metadata.lease metadata.raft metadata.raft.classpath node node.adapter.console node.adapter.spi node.adapter.tcp node.adapter.verb node.assembly.data node.assembly.directory node.assembly.maintenance node.assembly.membership node.assembly.options node.observe.* node.operation.group node.operation.kafkagroup node.operation.transaction node.operation.upgrade node.plane node.routing node.routing.peer node.security node.security.access node.segment node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.storage.* node.task node.task.logging protocol report text wal
             node.routing.RoutingVerticle : metadata node.assembly.data node.assembly.maintenance node.routing.peer node.task
             node.LocalCluster       : node.assembly
             node.NodeMeters         : node.assembly node.observe.*

@@ -54,6 +54,7 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.OutOfMemoryWatch;
 import io.walrus.node.task.SystemScheduler;
+import io.walrus.node.task.logging.LoggingBackend;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Verb;
 import io.walrus.wal.Wal;
@@ -82,6 +83,7 @@ public final class NodeWiring {
     private final NodeOptions options;
     private final boolean isAddressNew;
     private final SystemScheduler scheduler;
+    private final SystemScheduler auditThread;
     private final LongSupplier clockNanos;
     private final WriteGate leasedWrites;
     private final NodeFolders folders;
@@ -119,6 +121,7 @@ public final class NodeWiring {
         this.options = options;
         this.isAddressNew = isAddressNew;
         this.scheduler = new SystemScheduler("walrus-timer-" + options.nodeId());
+        this.auditThread = new SystemScheduler("walrus-audit-" + options.nodeId());
         this.clockNanos = scheduler::nanoTime;
         this.leasedWrites =
                 new LeasedWrites(
@@ -149,6 +152,12 @@ public final class NodeWiring {
      */
     public Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
         outOfMemory.start();
+        access.audit()
+                .start(
+                        options.nodeId(),
+                        LoggingBackend.auditSinkOf(options.directory()),
+                        auditThread);
+        security.auditTo(access.audit());
         return security.start(vertx)
                 .compose(read -> folders.prepareLibraries())
                 .compose(prepared -> kafka.load())
@@ -607,9 +616,16 @@ public final class NodeWiring {
                 .eventually(this::releaseClientPort)
                 .eventually(kafka::close)
                 .eventually(() -> parts.stop(NodeParts.Stage.ROUTING))
+                .eventually(this::stopAudit)
                 .eventually(this::stopMetadata)
                 .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
                 .andThen(stopped -> scheduler.close());
+    }
+
+    private Future<Void> stopAudit() {
+        return Future.fromCompletionStage(access.audit().flush(), vertx.getOrCreateContext())
+                .otherwiseEmpty()
+                .andThen(flushed -> auditThread.close());
     }
 
     private Future<Void> stopMaintenance() {

@@ -9,6 +9,7 @@ import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
 import io.walrus.node.assembly.options.NodeOption;
 import io.walrus.node.assembly.options.OptionValues;
+import io.walrus.node.task.logging.LoggingBackend;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -166,6 +167,7 @@ final class DevCommand implements Callable<Integer> {
         Runtime.getRuntime()
                 .addShutdownHook(new Thread(() -> stops.forEach(Runnable::run), "walrus-stop"));
         OutOfMemoryExit.install();
+        LoggingBackend.auditToFilesBelow(dir);
         err.println("starting three nodes in " + dir);
         try {
             cluster.start()

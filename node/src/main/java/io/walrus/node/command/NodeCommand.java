@@ -186,6 +186,7 @@ class NodeCommand implements Callable<Integer> {
             Duration pollMax,
             long startedNanos) {
         OutOfMemoryExit.install();
+        LoggingBackend.auditToFilesBelow(options.directory());
         WalrusNode node = WalrusNode.create(vertx, options);
         var stopped = new CountDownLatch(1);
         try {

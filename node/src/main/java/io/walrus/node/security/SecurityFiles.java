@@ -5,6 +5,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.observe.health.SecurityState;
+import io.walrus.node.security.access.AuditLog;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.security.tls.TlsSettings;
 import java.time.Duration;
@@ -70,6 +71,16 @@ public final class SecurityFiles {
                             tokens.files().watch(vertx);
                         })
                 .mapEmpty();
+    }
+
+    /** Records each reload of the tokens file. The reason for a failure may quote the file. */
+    public void auditTo(AuditLog audit) {
+        tokens.files()
+                .whenReloaded(
+                        isUsable ->
+                                audit.recordOfNode(
+                                        "reload the tokens file",
+                                        isUsable ? AuditLog.OK : "the file is unusable"));
     }
 
     public void stop() {

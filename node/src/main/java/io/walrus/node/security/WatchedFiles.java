@@ -35,6 +35,7 @@ final class WatchedFiles<T> {
     private List<String> seen = List.of();
     private int looks;
     private volatile Optional<String> problem = Optional.empty();
+    private volatile Consumer<Boolean> whenReloaded = isUsable -> {};
     private volatile Runnable cancel = () -> {};
 
     /**
@@ -54,6 +55,11 @@ final class WatchedFiles<T> {
             seen = look();
             whenRead.accept(read());
         }
+    }
+
+    /** Reports whether each new version was usable. */
+    void whenReloaded(Consumer<Boolean> listener) {
+        whenReloaded = listener;
     }
 
     /** Starts to look for changes since {@link #load}. */
@@ -81,6 +87,7 @@ final class WatchedFiles<T> {
                             if (read != null) {
                                 LOG.log(System.Logger.Level.INFO, "reloaded {0}", files.values());
                                 whenRead.accept(read);
+                                whenReloaded.accept(true);
                                 problem = Optional.empty();
                             }
                         })
@@ -89,6 +96,7 @@ final class WatchedFiles<T> {
 
     private void report(String why) {
         if (!problem.equals(Optional.of(why))) {
+            whenReloaded.accept(false);
             LOG.log(
                     System.Logger.Level.WARNING,
                     "cannot reload {0}, so the previous version remains in effect: {1}",

@@ -54,11 +54,13 @@ final class ActionApi {
     }
 
     void answer(HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
+        var audit = new ActionAudit(viewer.gate(), request.path());
         Action action;
         try {
             action = actionAt(request.path());
             admit(request, viewer);
         } catch (RequestRefused refused) {
+            audit.failed(refused);
             answer.failed(refused);
             return;
         }
@@ -71,8 +73,9 @@ final class ActionApi {
                                 run(
                                         action,
                                         request.path().endsWith(PREVIEW),
-                                        new ActionBody(body),
+                                        audit.of(new ActionBody(body)),
                                         viewer))
+                .onComplete(json -> audit.succeeded(), audit::failed)
                 .onComplete(
                         done -> {
                             running--;
@@ -179,7 +182,7 @@ final class ActionApi {
                         .orElseThrow(
                                 () -> new RequestRefused(503, "the node is starting; try again"));
         WalrusClient client = WalrusClient.over(vertx, new ViewerTransport(local, viewer));
-        var request = new ActionRequest(client, partitions, body, viewer.name());
+        var request = new ActionRequest(client, partitions, body);
         return Future.succeededFuture(action)
                 .compose(isPreview ? request::preview : request::perform)
                 .eventually(client::close);

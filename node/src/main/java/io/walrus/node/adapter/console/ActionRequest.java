@@ -13,7 +13,6 @@ import io.walrus.client.WalrusClientException;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.task.ConcurrencyLimit;
-import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.Failures;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -36,8 +35,6 @@ import java.util.Locale;
  * arrive while the user reads the preview.
  */
 final class ActionRequest {
-
-    private static final System.Logger LOG = EscapingLogger.named(ActionRequest.class.getName());
 
     /** The steps of a move must fit in the body of its confirmation. */
     private static final int MOVED_PARTITIONS_MAX = 1_000;
@@ -63,18 +60,12 @@ final class ActionRequest {
     private final List<TopicMetadata> partitions;
     private final TopicMetadata topic;
     private final ActionBody body;
-    private final String tokenName;
 
-    ActionRequest(
-            WalrusClient client,
-            List<TopicMetadata> partitions,
-            ActionBody body,
-            String tokenName) {
+    ActionRequest(WalrusClient client, List<TopicMetadata> partitions, ActionBody body) {
         this.client = client;
         this.partitions = partitions;
         this.topic = partitions.get(0);
         this.body = body;
-        this.tokenName = tokenName;
     }
 
     Future<JsonObject> preview(Action action) {
@@ -95,16 +86,7 @@ final class ActionRequest {
                     case MOVE -> move();
                     case REDRIVE -> redrive();
                 };
-        return done.onComplete(
-                        this::log,
-                        failure ->
-                                log(
-                                        "The %s in %s failed: %s"
-                                                .formatted(
-                                                        action.word(),
-                                                        topic.name(),
-                                                        failure.getMessage())))
-                .map(message -> JsonObject.of("message", message));
+        return done.map(message -> JsonObject.of("message", message));
     }
 
     private JsonObject previewAppend() {
@@ -341,10 +323,6 @@ final class ActionRequest {
                 new JsonArray(sentences),
                 "request",
                 request.put("topic", topic.name()).put("topicId", topic.id()));
-    }
-
-    private void log(String outcome) {
-        LOG.log(System.Logger.Level.INFO, "Console action by token {0}: {1}", tokenName, outcome);
     }
 
     private String group() {

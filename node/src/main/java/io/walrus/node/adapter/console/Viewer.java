@@ -145,9 +145,8 @@ final class Viewer implements ClusterQuery.Scope {
                                         .map(reply -> ((Reply.Err) reply).message()));
     }
 
-    /** Returns the token's name. */
-    String name() {
-        return gate.name();
+    AccessGate gate() {
+        return gate;
     }
 
     /** Describes the viewer to the page. The token's name is absent on a node without tokens. */

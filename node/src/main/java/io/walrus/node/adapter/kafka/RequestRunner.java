@@ -86,6 +86,7 @@ final class RequestRunner {
     private final String connectionId;
     private final SecurityProtocol security;
     private final ListenerName listener;
+    private final KafkaAudit audit = new KafkaAudit();
     private final Consumer<ProduceResponseData> onJavaProduceReply;
     private ClientInformation library = ClientInformation.EMPTY;
     private boolean isLibrdkafkaSendingOffsets;
@@ -272,7 +273,11 @@ final class RequestRunner {
             var reply = authentication.authenticate(authenticate.data().authBytes());
             return send(request, reply, reply.errorMessage());
         }
-        return authentication.refusal().map(Result::close).orElse(null);
+        Optional<String> refusal = authentication.refusal();
+        if (refusal.isPresent()) {
+            audit.record(request, null, Errors.SASL_AUTHENTICATION_FAILED.exception());
+        }
+        return refusal.map(Result::close).orElse(null);
     }
 
     /**
@@ -305,6 +310,7 @@ final class RequestRunner {
     private Result resultOf(
             KafkaRequest request, @Nullable KafkaReply reply, @Nullable Throwable failure) {
         try {
+            audit.record(request, reply, failure);
             if (failure != null) {
                 return errorOf(request, failure);
             }

@@ -133,15 +133,16 @@ final class RequestDispatcher {
      * @param afterwards run after each later reply
      */
     void start(RequestBatch batch, Settle settle, Runnable afterwards) {
+        Settle audited = VerbAudit.recording(gate, batch, settle);
         starting = Thread.currentThread();
         try {
             if (!isPeer && batch.group != Verb.Group.APPEND) {
                 batch.checkWith(new DeliveryRights(gate, services.access()::rules, verbs));
             }
             if (isAllowed(batch)) {
-                begin(batch, batch.requests, settle, afterwards);
+                begin(batch, batch.requests, audited, afterwards);
             } else {
-                startAllowed(batch, settle, afterwards);
+                startAllowed(batch, audited, afterwards);
             }
         } catch (RuntimeException | Error thrown) {
             // The batch will never be settled.

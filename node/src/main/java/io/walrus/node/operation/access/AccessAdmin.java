@@ -6,10 +6,10 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.AuditLog;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -151,13 +151,13 @@ public final class AccessAdmin {
     }
 
     void audit(AccessGate gate, String action, @Nullable Throwable failure) {
-        Reply.Err error = failure == null ? null : Refusals.of(failure);
+
         controlOf
                 .apply(gate)
                 .audit()
                 .record(
                         gate.login(),
                         action,
-                        error == null ? "ok" : error.code() + " " + error.message());
+                        failure == null ? AuditLog.OK : AuditLog.outcomeOf(Refusals.of(failure)));
     }
 }

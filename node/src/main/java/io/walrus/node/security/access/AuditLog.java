@@ -1,33 +1,71 @@
 package io.walrus.node.security.access;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.walrus.node.security.access.AuditEvent.Client;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.logging.AuditSink;
+import io.walrus.protocol.Reply;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 
-/** Records who changed rights, ran a destructive command or failed to log in. Thread-safe. */
+/**
+ * Records who changed rights, ran a destructive command or failed to log in. Any thread may call,
+ * and no method blocks.
+ *
+ * <p>It records nothing until it is started. The log of a trusted gate never is, so a forwarded
+ * request appears only on the node of its client.
+ */
 public final class AuditLog {
-    private static final System.Logger LOG = System.getLogger("io.walrus.audit");
+    /** The outcome of an action that took effect. */
+    public static final String OK = "ok";
+
+    /** Starts the outcome of an action that may have taken effect. */
+    public static final String UNKNOWN = "unknown: ";
+
+    private static final long FLUSH_SECONDS_MAX = 2;
+
+    private volatile Optional<AuditQueue> queue = Optional.empty();
+
+    /** Starts recording. The sink may block the scheduler's thread. */
+    public void start(int node, AuditSink sink, Scheduler thread) {
+        queue = Optional.of(new AuditQueue(node, sink, thread));
+    }
 
     /**
      * Records an action, which must not contain a secret.
      *
-     * @param outcome {@code ok}, or why the action failed
+     * @param outcome {@link #OK}, {@link #UNKNOWN} and a reason, or why the action was refused
      */
     public void record(Login login, String action, String outcome) {
-        write(login.identity().user(), login.origin(), action, outcome);
+        add(Client.of(login.identity().user(), login.origin()), "commands", action, outcome);
     }
 
     /** Records a failed login. The user is empty unless the client named a known one. */
     public void refusedLogin(Origin origin, LoginMethod method, String user, String reason) {
-        write(user, origin, "log in with " + method, reason);
+        add(Client.of(user, origin), "logins", "log in with " + method, reason);
     }
 
-    private static void write(String user, Origin origin, String action, String outcome) {
-        LOG.log(
-                System.Logger.Level.INFO,
-                JsonNodeFactory.instance
-                        .objectNode()
-                        .put("user", user)
-                        .put("host", origin.host())
-                        .put("action", action)
-                        .put("outcome", outcome));
+    /** Records an action that no client asked for. */
+    public void recordOfNode(String action, String outcome) {
+        add(Client.NONE, "actions of the node", action, outcome);
+    }
+
+    /** Returns the outcome that a reply stands for. */
+    public static String outcomeOf(Reply reply) {
+        return reply instanceof Reply.Err err
+                ? (err.code().mayHaveHappened() ? UNKNOWN : "") + err.code() + ": " + err.message()
+                : OK;
+    }
+
+    /** Writes the pending events and summaries. The stage fails if the sink hangs. */
+    public CompletionStage<Void> flush() {
+        return queue.map(AuditQueue::flush)
+                .orElseGet(CompletableFuture::allOf)
+                .orTimeout(FLUSH_SECONDS_MAX, TimeUnit.SECONDS);
+    }
+
+    private void add(Client client, String kind, String action, String outcome) {
+        queue.ifPresent(started -> started.add(client, kind, action, outcome));
     }
 }

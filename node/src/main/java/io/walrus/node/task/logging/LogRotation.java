@@ -58,20 +58,26 @@ final class LogRotation extends RollingPolicyBase {
     @Override
     public void rollover() {
         try {
-            // This comes first, so that a file that cannot be renamed does not cost the old ones.
-            Files.move(file, numbered(0), StandardCopyOption.ATOMIC_MOVE);
-            for (int number = OLD_FILES_MAX - 1; number >= 0; number--) {
-                if (Files.exists(numbered(number))) {
-                    Files.move(
-                            numbered(number), numbered(number + 1), StandardCopyOption.ATOMIC_MOVE);
-                }
-            }
+            rotate(file);
         } catch (IOException failed) {
             throw new RolloverFailure("cannot rotate " + file, failed);
         }
     }
 
-    private Path numbered(int number) {
+    static void rotate(Path file) throws IOException {
+        // This comes first, so that a file that cannot be renamed does not cost the old ones.
+        Files.move(file, numbered(file, 0), StandardCopyOption.ATOMIC_MOVE);
+        for (int number = OLD_FILES_MAX - 1; number >= 0; number--) {
+            if (Files.exists(numbered(file, number))) {
+                Files.move(
+                        numbered(file, number),
+                        numbered(file, number + 1),
+                        StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+    }
+
+    private static Path numbered(Path file, int number) {
         return file.resolveSibling(file.getFileName() + "." + number);
     }
 }

@@ -2,6 +2,7 @@ package io.walrus.node.task.logging;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.slf4j.LoggerFactory;
 
@@ -12,6 +13,8 @@ import org.slf4j.LoggerFactory;
  * {@link NodeLogging} cannot even be loaded there, so this class must not mention a Logback type.
  */
 public final class LoggingBackend {
+
+    private static volatile Optional<Path> auditRoot = Optional.empty();
 
     private LoggingBackend() {}
 
@@ -38,6 +41,23 @@ public final class LoggingBackend {
         if (isLogback()) {
             NodeLogging.mute(messages);
         }
+    }
+
+    /**
+     * Makes each node in or below this directory keep its audit log in its own data directory. The
+     * scratch nodes of a warm-up therefore stay out of the real node's log.
+     */
+    public static void auditToFilesBelow(Path dir) {
+        if (isLogback()) {
+            auditRoot = Optional.of(dir);
+        }
+    }
+
+    /** Returns where the node with this data directory writes its audit log. */
+    public static AuditSink auditSinkOf(Path dir) {
+        return auditRoot.filter(dir::startsWith).isPresent()
+                ? new AuditFiles(dir, NodeLogging.FILE_BYTES_MAX)
+                : AuditSink.loggers();
     }
 
     private static boolean isLogback() {

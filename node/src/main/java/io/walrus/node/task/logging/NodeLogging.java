@@ -36,7 +36,7 @@ public final class NodeLogging {
             List.of("io.netty.bootstrap.ServerBootstrap", "io.netty.channel.AbstractChannel");
 
     private static final String RAFT_LIBRARY = "com.alipay";
-    private static final long FILE_BYTES_MAX = 32 << 20;
+    static final long FILE_BYTES_MAX = 32 << 20;
 
     /** Matches the messages that are not logged. */
     private static volatile Predicate<String> isMuted = message -> false;

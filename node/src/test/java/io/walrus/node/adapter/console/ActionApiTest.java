@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.node.AuditLines;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.ThreeNodes;
 import io.walrus.node.WalrusNode;
@@ -70,6 +71,27 @@ final class ActionApiTest {
                 200,
                 partition + " at offset " + before);
         assertThat(node.run("FETCH " + partition + " 1 " + before)).endsWith("grün");
+    }
+
+    @Test
+    void actionsAreAuditedWithoutTheirRecords() {
+        node.create("shop-audit");
+        try (var audit = new AuditLines()) {
+            JsonObject preview = preview("append", "{'topic':'shop-audit','value':'private'}");
+            expect(confirm("append", preview), 200, "Appended");
+            expect(confirm("append", preview, "Authorization", bearer(READER)), 403, "write");
+            await().until(
+                            () ->
+                                    audit.lines().stream()
+                                            .anyMatch(line -> line.matches(".*shop-audit.*403")));
+            assertThat(audit.lines())
+                    .filteredOn(line -> line.contains("topic=shop-audit"))
+                    .containsExactly(
+                            "1 token:root: console append topic=shop-audit partition=0 = ok",
+                            "1 token:reader: console append topic=shop-audit partition=0 = 403");
+            assertThat(audit.text()).doesNotContain("private");
+        }
+        node.run("DELETE shop-audit");
     }
 
     @Test

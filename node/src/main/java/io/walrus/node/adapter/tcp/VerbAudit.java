@@ -1,0 +1,122 @@
+package io.walrus.node.adapter.tcp;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import io.walrus.internal.OffsetsChange;
+import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.AuditLog;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandWriter;
+import io.walrus.protocol.KafkaCommand;
+import io.walrus.protocol.Verb;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Writes the destructive requests of the native protocol to the audit log. */
+final class VerbAudit {
+    /** {@code AccessAdmin} records the changes of rights, for both protocols. */
+    static final Set<Verb> RECORDED =
+            Collections.unmodifiableSet(
+                    EnumSet.of(
+                            Verb.DELETE,
+                            Verb.TRIM,
+                            Verb.KEEP,
+                            Verb.KEEPALL,
+                            Verb.CONFIG,
+                            Verb.REPLICAS,
+                            Verb.FACTOR,
+                            Verb.READS,
+                            Verb.PARTS,
+                            Verb.GROUPSET,
+                            Verb.GROUPKEY,
+                            Verb.GROUPDEL,
+                            Verb.GROUPMOV,
+                            Verb.REDRIVE,
+                            Verb.SEEK,
+                            Verb.SKIP,
+                            Verb.CURSDEL,
+                            Verb.KOFFSETS,
+                            Verb.TXABORT,
+                            Verb.GIVEUP,
+                            Verb.ASIDEDEL,
+                            Verb.DRAIN,
+                            Verb.UNDRAIN,
+                            Verb.LEAVE,
+                            Verb.REMOVE,
+                            Verb.UPGRADE,
+                            Verb.RESTORE));
+
+    private VerbAudit() {}
+
+    /**
+     * Returns a callback that records the batch's replies, including refusals, and passes them on.
+     */
+    static RequestDispatcher.Settle recording(
+            AccessGate gate, RequestBatch batch, RequestDispatcher.Settle settle) {
+        if (batch.group == Verb.Group.APPEND) {
+            return settle;
+        }
+        return (index, reply) -> {
+            if (batch.requests.get(index) instanceof Command command
+                    && RECORDED.contains(command.verb())) {
+                actionOf(command.unpinned())
+                        .ifPresent(
+                                action ->
+                                        gate.control()
+                                                .audit()
+                                                .record(
+                                                        gate.login(),
+                                                        action,
+                                                        AuditLog.outcomeOf(reply)));
+            }
+            settle.settle(index, reply);
+        };
+    }
+
+    /** Returns the request as it was sent, but only chosen fields of a payload. */
+    private static Optional<String> actionOf(Command command) {
+        try {
+            if (command instanceof BackupCommand.Restore restore) {
+                return stepOf(new JsonObject(restore.step()));
+            }
+            if (command instanceof KafkaCommand.KafkaOffsets offsets) {
+                return Optional.of(textOf(OffsetsChange.of(offsets)));
+            }
+        } catch (DecodeException | IllegalArgumentException malformed) {
+            return Optional.of(command.verb().name());
+        }
+        Buffer frame = Buffer.buffer();
+        CommandWriter.append(frame, command);
+        return Optional.of(frame.getString(Integer.BYTES, frame.length()));
+    }
+
+    /** A restore stages each partition, which has no effect until it finishes. */
+    private static Optional<String> stepOf(JsonObject step) {
+        return "stage".equals(step.getValue("step"))
+                ? Optional.empty()
+                : Optional.of(
+                        Stream.of("step", "backup", "topics")
+                                .map(step::getValue)
+                                .filter(Objects::nonNull)
+                                .map(String::valueOf)
+                                .collect(Collectors.joining(" ", "RESTORE ", "")));
+    }
+
+    private static String textOf(OffsetsChange change) {
+        return "KOFFSETS %s %s %s %s"
+                .formatted(
+                        change.topic(),
+                        change.action(),
+                        change.group(),
+                        change.offsets().stream()
+                                .map(one -> one.partition() + "=" + one.offset())
+                                .toList());
+    }
+}

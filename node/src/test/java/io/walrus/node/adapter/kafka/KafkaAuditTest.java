@@ -1,0 +1,140 @@
+package io.walrus.node.adapter.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.walrus.node.AuditLines;
+import io.walrus.node.NodeFixture;
+import io.walrus.node.RawClient;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigsOptions;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the Kafka port leaves in the audit log. */
+final class KafkaAuditTest {
+    private static final String HARMLESS =
+            "(Describe|List|Sasl|ConsumerGroup|Add.*ToTxn).*|ApiVersions|Metadata|Produce|Fetch|OffsetFetch|OffsetForLeaderEpoch|FindCoordinator|JoinGroup|SyncGroup|Heartbeat|CreateTopics|ElectLeaders|EndTxn|TxnOffsetCommit";
+    private static final String OF_ACCESS_ADMIN =
+            "CreateAcls|DeleteAcls|AlterUserScramCredentials|AlterClientQuotas";
+
+    private static NodeFixture node;
+
+    @BeforeAll
+    static void start(@TempDir Path dir) {
+        node = NodeFixture.start(dir, draft -> draft.kafkaPort = 0);
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @Test
+    void everyOfferedApiIsClassified() throws IOException {
+        try (var client = RawClient.connect(node.node().kafkaPort())) {
+            // Version 0 of ApiVersions, whose reply has a header of four bytes.
+            client.sendBytes(
+                    ByteBuffer.allocate(14).putInt(10).putShort(ApiKeys.API_VERSIONS.id).array());
+            var in = new DataInputStream(client.socket().getInputStream());
+            ByteBuffer reply = ByteBuffer.wrap(in.readNBytes(in.readInt())).position(4);
+            var offered = new ApiVersionsResponseData(new ByteBufferAccessor(reply), (short) 0);
+            assertThat(offered.apiKeys().stream().map(api -> ApiKeys.forId(api.apiKey())))
+                    .as("add a new API to KafkaAudit, or else to this test")
+                    .isNotEmpty()
+                    .allMatch(
+                            key ->
+                                    KafkaAudit.covers(key)
+                                            != key.name.matches(HARMLESS + "|" + OF_ACCESS_ADMIN));
+        }
+    }
+
+    @Test
+    void eachResourceIsRecordedWithItsOutcome() throws Exception {
+        var first = new TopicPartition("t", 0);
+        try (var audit = new AuditLines();
+                Admin admin = Admin.create(config("adminclient-1"))) {
+            admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
+            admin.createPartitions(Map.of("t", NewPartitions.increaseTo(2))).all().get();
+            admin.incrementalAlterConfigs(
+                            set("retention.ms", "123456"),
+                            new AlterConfigsOptions().validateOnly(true))
+                    .all()
+                    .get();
+            admin.incrementalAlterConfigs(set("retention.ms", "60000")).all().get();
+            assertThatThrownBy(
+                            admin.incrementalAlterConfigs(set("ssl.key.password", "private")).all()
+                                    ::get)
+                    .isInstanceOf(ExecutionException.class);
+            admin.deleteRecords(Map.of(first, RecordsToDelete.beforeOffset(0))).all().get();
+            var offsets = Map.of(first, new OffsetAndMetadata(0, "private"));
+            admin.alterConsumerGroupOffsets("g", offsets).all().get();
+            admin.deleteConsumerGroupOffsets("g", Set.of(first)).all().get();
+            try (Admin application = Admin.create(config("billing"))) {
+                application.alterConsumerGroupOffsets("h", offsets).all().get();
+                application.alterConsumerGroupOffsets("h", offsets).all().get();
+            }
+            admin.deleteConsumerGroups(List.of("h")).all().get();
+            admin.fenceProducers(List.of("shop")).all().get();
+            assertThatThrownBy(admin.deleteTopics(List.of("t", "none")).all()::get)
+                    .isInstanceOf(ExecutionException.class);
+
+            String[] expected =
+                    Stream.of(
+                                    "CreatePartitions t 2 = ok",
+                                    "IncrementalAlterConfigs TOPIC t [SET retention.ms=60000] = ok",
+                                    "IncrementalAlterConfigs TOPIC t = INVALID_CONFIG",
+                                    "DeleteRecords t@0 before 0 = ok",
+                                    "OffsetCommit g t@0 = ok",
+                                    "OffsetDelete g t@0 = ok",
+                                    "OffsetCommit h t@0 = ok",
+                                    "DeleteGroups h = ok",
+                                    "InitProducerId shop = ok",
+                                    "DeleteTopics t = ok",
+                                    "DeleteTopics none = UNKNOWN_TOPIC_OR_PARTITION")
+                            .map(line -> "1 ANONYMOUS: Kafka " + line)
+                            .toArray(String[]::new);
+            await().until(
+                            () ->
+                                    audit.text().contains("DeleteTopics t")
+                                            && audit.text().contains("DeleteTopics none"));
+            assertThat(audit.lines()).containsOnlyOnce(expected);
+            assertThat(audit.text()).doesNotContain("private", "123456");
+        }
+    }
+
+    private static Map<String, Object> config(String clientId) {
+        return Map.of(
+                "bootstrap.servers", node.node().kafkaBootstrapServers(), "client.id", clientId);
+    }
+
+    private static Map<ConfigResource, Collection<AlterConfigOp>> set(String name, String value) {
+        return Map.of(
+                new ConfigResource(ConfigResource.Type.TOPIC, "t"),
+                List.of(new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET)));
+    }
+}
