@@ -3,6 +3,8 @@ package io.walrus.node;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.walrus.node.assembly.StartFailure;
+import io.walrus.node.assembly.options.ListenerOptions;
+import io.walrus.node.security.ConfiguredListeners;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,10 +57,24 @@ public final class LocalCluster {
         var cluster = new LocalCluster();
         for (int id = 1; id <= size; id++) {
             NodeOptions options = options(dir, ports, id, change);
+            if (size > 1) {
+                requireFreePorts(options);
+            }
             cluster.nodes.add(
                     new WalrusNode(vertx, options, ports.isNew(), WalrusNode::stopAtOnce));
         }
         return cluster;
+    }
+
+    /** Vert.x would share a fixed port among the nodes, instead of refusing it. */
+    private static void requireFreePorts(NodeOptions options) {
+        for (ListenerOptions.Port port : ConfiguredListeners.portsOf(options)) {
+            if (!port.listener().isEmpty() && port.number() > 0) {
+                throw new IllegalArgumentException(
+                        "%s must be 0 in a local cluster, because each node needs its own port; got %d"
+                                .formatted(port.numberSetting(), port.number()));
+            }
+        }
     }
 
     private static NodeOptions options(

@@ -23,6 +23,8 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.node.assembly.options.Advertised;
+import io.walrus.node.assembly.options.ListenerOptions;
+import io.walrus.node.assembly.options.ListenerText;
 import io.walrus.node.assembly.options.NodeOption;
 import io.walrus.node.assembly.options.OptionRules;
 import io.walrus.node.assembly.options.OptionValues;
@@ -130,6 +132,10 @@ import java.util.function.Consumer;
  *     starts; 0 for the newest
  * @param compressionRate the maximum number of bytes per second that this node compresses in sealed
  *     segments, or eight times as many while nothing is appended; 0 turns compression off
+ * @param listeners the listeners besides the default one, each as a name followed by settings, such
+ *     as {@code outside kafka-port=9094 logins=scram+oidc}
+ * @param logins the login methods of the default listener, or empty for {@code token}, {@code
+ *     password}, {@code scram} and {@code oidc}
  * @param scrubIntervalMillis the time between two scrubs, which check this node's segments for
  *     damage; 0 scrubs only on request
  * @param scrubRate the maximum number of bytes per second that a scrub reads on this node, or eight
@@ -187,6 +193,8 @@ public record NodeOptions(
         long kafkaRebalanceDelayMillis,
         int initialFeatureLevel,
         long compressionRate,
+        List<String> listeners,
+        List<String> logins,
         long scrubIntervalMillis,
         long scrubRate) {
 
@@ -238,6 +246,19 @@ public record NodeOptions(
         KAFKA_REBALANCE_DELAY_MILLIS.check(kafkaRebalanceDelayMillis);
         kafkaHost = OptionRules.hostOf("Kafka host", kafkaHost);
         OptionRules.checkKafkaAdvertise(kafkaAdvertise);
+        listeners = listeners.stream().map(String::strip).toList();
+        logins = logins.stream().map(String::strip).toList();
+        ListenerText.parseAll(
+                ListenerOptions.ofDefault(
+                        clientHost,
+                        clientPort,
+                        clientAdvertise,
+                        kafkaHost,
+                        kafkaPort,
+                        kafkaAdvertise,
+                        new ListenerOptions.Tls(tlsCert, tlsKey, tlsCa),
+                        logins),
+                listeners);
         OptionRules.checkZone(zone);
         REBALANCE_RATE.check(rebalanceRate);
         NodeOption.COMPRESSION_RATE.check(compressionRate);
@@ -351,6 +372,8 @@ public record NodeOptions(
                 kafkaRebalanceDelayMillis,
                 initialFeatureLevel,
                 compressionRate,
+                List.of(),
+                List.of(),
                 (long) NodeOption.SCRUB_INTERVAL_MILLIS.byDefault(),
                 (long) NodeOption.SCRUB_RATE.byDefault());
     }
@@ -763,6 +786,8 @@ public record NodeOptions(
         public long kafkaRebalanceDelayMillis;
         public int initialFeatureLevel;
         public long compressionRate;
+        public List<String> listeners;
+        public List<String> logins;
         public long scrubIntervalMillis;
         public long scrubRate;
     }

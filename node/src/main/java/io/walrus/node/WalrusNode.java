@@ -6,6 +6,7 @@ import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.ListenerAddresses;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.metadata.raft.classpath.HostLibraries;
@@ -321,7 +322,28 @@ public final class WalrusNode {
      * {@link #start} has completed.
      */
     public int kafkaPort() {
-        return wiring.kafka().port();
+        return kafkaPortOf("");
+    }
+
+    /**
+     * Returns the port on which a listener accepts native clients, or -1 if it has none. The value
+     * is available once {@link #start} has completed.
+     *
+     * @param listener the listener's name, which is empty for the default one
+     * @throws IllegalArgumentException if the node has no such listener
+     */
+    public int clientPortOf(String listener) {
+        return wiring.listeners().clientPortOf(listener);
+    }
+
+    /** Like {@link #clientPortOf}, for Kafka clients. */
+    public int kafkaPortOf(String listener) {
+        return wiring.listeners().kafkaPortOf(listener);
+    }
+
+    /** Like {@link #clientPortOf}, for the addresses that the listener advertises. */
+    public ListenerAddresses addressesOf(String listener) {
+        return wiring.listeners().addressesOf(listener);
     }
 
     /**
@@ -335,7 +357,7 @@ public final class WalrusNode {
         return wiring.kafka().advertised();
     }
 
-    /** Returns the number of open connections on the client port and the Kafka port. */
+    /** Returns the number of open connections on all listeners. */
     public int connections() {
         return wiring.clientConnections().open();
     }

@@ -2,6 +2,7 @@ package io.walrus.metadata;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -44,6 +45,8 @@ import org.pcollections.TreePSet;
  * @param traits what nodes have reported about themselves, by node id; see {@link #traitsOf}
  * @param restore the restore from a backup that has begun and not finished, if any
  * @param access the users, ACLs and quotas
+ * @param listeners the addresses of the added listeners, by node id and name; see {@link
+ *     #addressesOf}
  */
 public record ClusterMetadata(
         String clusterId,
@@ -61,7 +64,8 @@ public record ClusterMetadata(
         SortedMap<Integer, KafkaAddress> kafkaAddresses,
         SortedMap<Integer, NodeTraits> traits,
         Optional<PendingRestore> restore,
-        AccessPolicy access) {
+        AccessPolicy access,
+        SortedMap<Integer, Map<String, ListenerAddresses>> listeners) {
 
     /** The maximum number of replicas of a segment. */
     public static final int REPLICAS_MAX = 7;
@@ -142,7 +146,7 @@ public record ClusterMetadata(
                 Optional.empty());
     }
 
-    /** Creates a state without users, ACLs or quotas. */
+    /** Creates a state without users, ACLs, quotas or added listeners. */
     public ClusterMetadata(
             String clusterId,
             long version,
@@ -175,7 +179,8 @@ public record ClusterMetadata(
                 kafkaAddresses,
                 traits,
                 restore,
-                AccessPolicy.NONE);
+                AccessPolicy.NONE,
+                Collections.emptySortedMap());
     }
 
     public ClusterMetadata {
@@ -188,6 +193,7 @@ public record ClusterMetadata(
         topics = shared(topics);
         proposals = shared(proposals);
         kafkaAddresses = shared(kafkaAddresses);
+        listeners = shared(listeners);
         traits = shared(traits);
     }
 
@@ -375,6 +381,20 @@ public record ClusterMetadata(
         return Optional.ofNullable(kafkaAddresses.get(nodeId));
     }
 
+    /** Returns a node's listeners by name, without the default one. */
+    public Map<String, ListenerAddresses> listenersOf(int nodeId) {
+        return Collections.unmodifiableMap(listeners.getOrDefault(nodeId, Map.of()));
+    }
+
+    /** Returns what a node advertises on a listener. The default listener has the empty name. */
+    public ListenerAddresses addressesOf(int nodeId, String listener) {
+        return listener.isEmpty()
+                ? new ListenerAddresses(
+                        node(nodeId).map(node -> node.clientHost() + ":" + node.clientPort()),
+                        kafkaAddress(nodeId))
+                : listenersOf(nodeId).getOrDefault(listener, ListenerAddresses.NONE);
+    }
+
     /** Returns what the node has reported about itself, or {@link NodeTraits#NONE}. */
     public NodeTraits traitsOf(int nodeId) {
         return traits.getOrDefault(nodeId, NodeTraits.NONE);
@@ -437,6 +457,15 @@ public record ClusterMetadata(
                     draft.nodes = newNodes;
                     draft.draining = newDraining;
                 });
+    }
+
+    ClusterMetadata withListeners(int nodeId, Map<String, ListenerAddresses> added) {
+        return edited(
+                draft ->
+                        draft.listeners =
+                                added.isEmpty()
+                                        ? without(listeners, nodeId)
+                                        : with(listeners, nodeId, added));
     }
 
     ClusterMetadata withKafkaAddress(int nodeId, Optional<KafkaAddress> address) {
@@ -516,6 +545,8 @@ public record ClusterMetadata(
         SortedMap<Integer, NodeTraits> traits = ClusterMetadata.this.traits;
         Optional<PendingRestore> restore = ClusterMetadata.this.restore;
         AccessPolicy access = ClusterMetadata.this.access;
+        SortedMap<Integer, Map<String, ListenerAddresses>> listeners =
+                ClusterMetadata.this.listeners;
 
         ClusterMetadata build() {
             return new ClusterMetadata(
@@ -534,7 +565,8 @@ public record ClusterMetadata(
                     kafkaAddresses,
                     traits,
                     restore,
-                    access);
+                    access,
+                    listeners);
         }
     }
 }

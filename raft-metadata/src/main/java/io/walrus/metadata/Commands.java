@@ -82,6 +82,9 @@ final class Commands {
         if (command instanceof UndrainNode undrain) {
             return NodeCommands.undrain(state, undrain);
         }
+        if (command instanceof SetListeners set) {
+            return NodeCommands.setListeners(state, set);
+        }
         if (command instanceof SetKafkaAddress set) {
             return NodeCommands.setKafkaAddress(state, set);
         }

@@ -51,6 +51,7 @@ public sealed interface MetadataCommand
                     DrainNode,
                     UndrainNode,
                     SetKafkaAddress,
+                    SetListeners,
                     OperationsCommand.SetNodeTraits {}
 
     /** A command that creates, deletes or configures a topic or its partitions. */

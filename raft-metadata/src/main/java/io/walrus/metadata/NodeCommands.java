@@ -8,6 +8,7 @@ import io.walrus.metadata.MetadataCommand.RegisterNode;
 import io.walrus.metadata.MetadataCommand.RemoveNode;
 import io.walrus.metadata.MetadataCommand.RetireNode;
 import io.walrus.metadata.MetadataCommand.UndrainNode;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -90,6 +91,17 @@ final class NodeCommands {
                                         ? Commands.unchanged(state)
                                         : Commands.changed(
                                                 state.withKafkaAddress(id, command.address())));
+    }
+
+    static Transition setListeners(ClusterMetadata state, SetListeners command) {
+        int id = command.nodeId();
+        return checkBoot(state, id, command.storeId(), command.boot())
+                .orElseGet(
+                        () ->
+                                state.listenersOf(id).equals(command.listeners())
+                                        ? Commands.unchanged(state)
+                                        : Commands.changed(
+                                                state.withListeners(id, command.listeners())));
     }
 
     static Transition setTraits(ClusterMetadata state, OperationsCommand.SetNodeTraits command) {
@@ -180,6 +192,7 @@ final class NodeCommands {
                                 ClusterMetadata.without(state.nodes(), node.id()),
                                 state.drainingWithout(node.id()))
                         .withKafkaAddress(node.id(), Optional.empty())
+                        .withListeners(node.id(), Map.of())
                         .withTraits(node.id(), NodeTraits.NONE);
         return Commands.changed(LossCommands.afterRemoval(state, node, next));
     }

@@ -33,6 +33,7 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
         if (next.nodes() != before.nodes()
                 || next.draining() != before.draining()
                 || next.traits() != before.traits()
+                || next.listeners() != before.listeners()
                 || next.featureLevel() != before.featureLevel()
                 || command instanceof MetadataCommand.SetReplicas
                 || command instanceof RestoreCommand.AbortRestore

@@ -78,7 +78,7 @@ final class ModuleMap {
             node.task               : internal protocol report wal.time
             node.command.demo       : client protocol report
             node.task.logging       : internal node.task
-            node.assembly.options   : metadata text wal
+            node.assembly.options   : metadata node.security.access text wal
             node.assembly.directory : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node.storage.format     : internal metadata metadata.lease node.task protocol wal
             node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal
@@ -127,17 +127,17 @@ final class ModuleMap {
             node.adapter.console    : client metadata node.observe.* node.operation.transaction.participant node.plane node.security.access node.segment node.storage.* node.task protocol report
             node.adapter.tcp        : client internal metadata node.adapter.verb node.assembly.membership node.observe.* node.operation.access node.operation.append node.plane node.routing node.routing.peer node.security.access node.segment node.storage.* node.task protocol report
             node.adapter.spi        : metadata metadata.lease metadata.raft node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task
-            node.adapter.kafka.api  : internal metadata metadata.lease metadata.raft node.adapter.spi node.assembly.data node.operation.transaction node.plane node.storage.* node.task protocol report
+            node.adapter.kafka.api  : internal metadata metadata.lease metadata.raft node.adapter.spi node.assembly.data node.observe node.operation.transaction node.plane node.security.access node.storage.* node.task protocol report
             node.adapter.kafka.data : client internal metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.append node.operation.read node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.segment node.storage.* node.task protocol report
             node.adapter.kafka.group : internal metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.coordinator node.operation.kafkagroup node.operation.topic node.operation.transaction node.operation.wait node.plane node.segment node.storage.* node.task protocol report
             node.adapter.kafka.transaction : metadata node.adapter.kafka.api node.adapter.kafka.group node.operation.coordinator node.operation.transaction node.segment node.storage.* node.task protocol report
             node.adapter.kafka.admin : client metadata metadata.raft node.adapter.kafka.api node.adapter.kafka.group node.adapter.spi node.adapter.tcp node.assembly.data node.operation.topic node.operation.upgrade node.plane node.segment node.segment.retention node.storage.* node.task protocol report
-            node.security           : node node.observe.* node.security.access node.security.tls text
+            node.security           : node node.assembly.options node.observe.* node.security.access node.security.tls text
             node.adapter.kafka      : metadata metadata.lease node.adapter.kafka.admin node.adapter.kafka.api node.adapter.kafka.data node.adapter.kafka.group node.adapter.kafka.transaction node.adapter.spi node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task protocol text
-            node.command            : cli internal metadata metadata.codec metadata.raft node node.adapter.spi node.assembly.directory node.assembly.options node.command.demo node.command.doctor node.observe.* node.security.access node.storage.* node.task node.task.logging protocol report text wal wal.thread wal.tool
+            node.command            : cli internal metadata metadata.codec metadata.raft node node.adapter.spi node.assembly.directory node.assembly.options node.command.demo node.command.doctor node.observe.* node.security node.security.access node.storage.* node.task node.task.logging protocol report text wal wal.thread wal.tool
             node.assembly           : internal metadata metadata.lease metadata.raft metadata.raft.classpath node node.adapter.console node.adapter.spi node.adapter.tcp node.adapter.verb node.assembly.data node.assembly.directory node.assembly.maintenance node.assembly.membership node.assembly.options node.observe.* node.operation.group node.operation.kafkagroup node.operation.transaction node.operation.upgrade node.plane node.routing node.routing.peer node.security node.security.access node.segment node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.storage.* node.task node.task.logging protocol report text wal
             node.routing.RoutingVerticle : metadata node.assembly.data node.assembly.maintenance node.routing.peer node.task
-            node.LocalCluster       : node.assembly
+            node.LocalCluster       : node.assembly node.assembly.options node.security
             node.NodeMeters         : node.assembly node.observe.*
             node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.adapter.tcp node.assembly node.observe.* node.storage.* node.task wal
             node.NodeMain           : cli node.assembly node.command node.task.logging

@@ -27,8 +27,7 @@ final class KafkaPorts {
     private static final int PUBLISH_MILLIS = 1_000;
     private static final KafkaOptions OPTIONS =
             new KafkaOptions(
-                    new ProtocolOptions(
-                            "node", 1 << 20, 1_000, 4, 16 << 20, 600_000, 30_000, 30_000),
+                    new ProtocolOptions(1 << 20, 1_000, 4, 16 << 20, 600_000, 30_000, 30_000),
                     Node.RPC_MILLIS,
                     false,
                     1,

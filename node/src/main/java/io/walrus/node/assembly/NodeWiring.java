@@ -17,9 +17,11 @@ import io.walrus.node.adapter.spi.KafkaFrontEnd;
 import io.walrus.node.adapter.tcp.BatchChecks;
 import io.walrus.node.adapter.tcp.LocalTransport;
 import io.walrus.node.adapter.tcp.LocalVerticle;
+import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.adapter.tcp.ProtocolVerticle;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.assembly.membership.RaftMembershipChanges;
+import io.walrus.node.assembly.options.ListenerOptions;
 import io.walrus.node.assembly.options.OptionRules;
 import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.observe.health.DiskForecast;
@@ -32,6 +34,7 @@ import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.RoutingVerticle;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.routing.peer.PeerOptions;
+import io.walrus.node.security.ConfiguredListeners;
 import io.walrus.node.security.PeerToken;
 import io.walrus.node.security.PortTls;
 import io.walrus.node.security.SecurityFiles;
@@ -102,8 +105,6 @@ public final class NodeWiring {
     private volatile RaftMembershipChanges membership;
     private volatile SegmentStore store;
     private volatile LocalVerticle local;
-    private volatile ReservedPort reservedPort;
-    private volatile int clientPort;
     private volatile boolean isStopping;
     private volatile long diskTimer = -1;
     private final NodeConsole console;
@@ -111,7 +112,7 @@ public final class NodeWiring {
     private final AccessControl access;
     private final PortTls tls;
     private final KafkaPort kafka;
-    private final List<ProtocolVerticle> listeners = new CopyOnWriteArrayList<>();
+    private final NodeListeners listeners;
 
     /**
      * @param onUndeploy must stop the node; called when Vert.x undeploys it or closes
@@ -137,14 +138,15 @@ public final class NodeWiring {
         // From the timer thread, because the context of a part ends while the node stops.
         this.parts = new NodeParts(vertx, () -> scheduler.schedule(0, onUndeploy));
         this.folders = new NodeFolders(vertx, options);
-        this.console = new NodeConsole(options, this, clockNanos);
         this.security = new SecurityFiles(options, this::secure, this::peerToken);
         this.access =
                 new AccessControl(
                         security::rules,
                         () -> metadata == null ? AccessPolicy.NONE : metadata.view().access());
         this.tls = security.tls();
-        this.kafka = new KafkaPort(vertx, options, scheduler);
+        this.listeners = new NodeListeners(vertx, options, security);
+        this.kafka = new KafkaPort(vertx, options, listeners);
+        this.console = new NodeConsole(options, this, clockNanos);
     }
 
     /**
@@ -165,8 +167,7 @@ public final class NodeWiring {
                 .compose(usable -> folders.check())
                 .compose(matching -> openStorage())
                 .compose(opened -> folders.adopt())
-                .compose(adopted -> reserveClientPort())
-                .compose(held -> kafka.reserve())
+                .compose(adopted -> listeners.reserve())
                 .compose(held -> watchDisk())
                 .compose(watched -> console.open(this::deployConsole, tls.forServer()))
                 .compose(opened -> startMetadata().recover(this::rejoinIfOutdated))
@@ -176,6 +177,7 @@ public final class NodeWiring {
                 .compose(routed -> openForThisProcess())
                 .compose(opened -> openClientPort())
                 .compose(opened -> openKafkaPort())
+                .compose(opened -> publishAddresses())
                 .onSuccess(
                         serving -> {
                             if (!isStopping) {
@@ -186,21 +188,9 @@ public final class NodeWiring {
 
     /** Connections that are open go on with the certificates they were made with. */
     private void secure(ServerSSLOptions changed) {
-        for (ProtocolVerticle listener : listeners) {
-            listener.secure(changed).onFailure(failure -> keepsEarlier("client", failure));
-        }
-        console.secure(changed).onFailure(failure -> keepsEarlier("HTTP", failure));
-        kafka.secure(changed).onFailure(failure -> keepsEarlier("Kafka", failure));
+        console.secure(changed)
+                .onFailure(failure -> NodePort.keepsCertificate("HTTP port", failure));
         peers().ifPresent(PeerLinks::reconnect);
-    }
-
-    private static void keepsEarlier(String port, Throwable failure) {
-        LOG.log(
-                System.Logger.Level.WARNING,
-                "cannot load the new certificate, so the {0} port continues to use the previous"
-                        + " one: {1}",
-                port,
-                failure.getMessage());
     }
 
     AccessControl access() {
@@ -274,29 +264,6 @@ public final class NodeWiring {
                                         failure.getMessage()));
     }
 
-    /** The node announces its client port when it joins, so the port must be known before. */
-    private Future<Void> reserveClientPort() {
-        return options.clientPort() == NodeOptions.NO_PORT
-                ? Future.succeededFuture()
-                : vertx.executeBlocking(
-                        () -> {
-                            reservedPort =
-                                    ReservedPort.take(options.clientHost(), options.clientPort());
-                            clientPort = reservedPort.number();
-                            return null;
-                        });
-    }
-
-    private Future<Void> releaseClientPort() {
-        return reservedPort == null
-                ? Future.succeededFuture()
-                : vertx.executeBlocking(
-                        () -> {
-                            reservedPort.close();
-                            return null;
-                        });
-    }
-
     private Future<Void> openForThisProcess() {
         local = new LocalVerticle(PartOptions.protocol(options), services.future());
         return parts.deploy(
@@ -320,41 +287,27 @@ public final class NodeWiring {
         return vertx;
     }
 
-    /**
-     * An event loop for every two processors, all on one port; none without a client port. With
-     * more, entries wait for a processor on their way from one connection to another.
-     */
     private Future<Void> listenForClients(ProtocolVerticle.Services open) {
-        if (options.clientPort() == NodeOptions.NO_PORT) {
-            return Future.succeededFuture();
-        }
-        Future<Void> listening = releaseClientPort();
-        for (int i = 0; i < listenersPerPort(); i++) {
-            listening = listening.compose(before -> deployListener(open));
-        }
-        return listening.onSuccess(
-                all ->
-                        peers().orElseThrow()
-                                .replicateOn(
-                                        listeners.stream()
-                                                .map(ProtocolVerticle::eventLoop)
-                                                .toList()));
+        ProtocolOptions limits = PartOptions.protocol(options);
+        var ofDefault = new CopyOnWriteArrayList<ProtocolVerticle>();
+        Future<Void> listening =
+                listeners.listen(
+                        ListenerOptions::client,
+                        (listener, port) -> {
+                            var verticle =
+                                    new ProtocolVerticle(
+                                            limits, port, open, clientConnections, clockNanos);
+                            if (listener.isDefault()) {
+                                ofDefault.add(verticle);
+                            }
+                            return listen(verticle);
+                        });
+        return listening.onSuccess(all -> replicateOn(ofDefault));
     }
 
-    static int listenersPerPort() {
-        return Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    }
-
-    private Future<Void> deployListener(ProtocolVerticle.Services open) {
-        var listener =
-                new ProtocolVerticle(
-                        PartOptions.protocol(options),
-                        clientPort,
-                        open,
-                        tls.forServer(),
-                        clientConnections,
-                        clockNanos);
-        return listen(listener).onSuccess(id -> listeners.add(listener)).mapEmpty();
+    private void replicateOn(List<ProtocolVerticle> verticles) {
+        peers().orElseThrow()
+                .replicateOn(verticles.stream().map(ProtocolVerticle::eventLoop).toList());
     }
 
     private Future<String> listen(Deployable listener) {
@@ -369,7 +322,7 @@ public final class NodeWiring {
             return Future.failedFuture(stoppedEarly());
         }
         RaftMetadataOptions raft =
-                MemberOptions.of(options, folders, clientPort, tls)
+                MemberOptions.of(options, folders, clientPort(), tls)
                         .addressNew(isAddressNew)
                         .nanoClock(clockNanos);
         starting =
@@ -512,7 +465,7 @@ public final class NodeWiring {
                 metadata.holder().storeId(),
                 options.frameBytesMax(),
                 FrameParser.MARGIN_BYTES,
-                options.kafkaPort() == NodeOptions.NO_PORT ? 0 : memory.recordBytesMax(),
+                ConfiguredListeners.serveKafka(options) ? memory.recordBytesMax() : 0,
                 Arrays.stream(Verb.values()).map(Verb::name).toList());
     }
 
@@ -565,7 +518,14 @@ public final class NodeWiring {
                                 options.directory().toAbsolutePath().toString(),
                                 metadata.holder(),
                                 store));
-        return kafka.open(node, tls, this::listen);
+        return kafka.open(node, this::listen);
+    }
+
+    private Future<Void> publishAddresses() {
+        var publisher = new AddressPublisher(Upgrades.guard(metadata), scheduler, () -> isStopping);
+        return Future.fromCompletionStage(
+                publisher.publish(metadata.holder(), listeners.advertised()),
+                vertx.getOrCreateContext());
     }
 
     /** Completes when the node has left its cluster because it was asked to. */
@@ -613,7 +573,7 @@ public final class NodeWiring {
                 .eventually(this::stopMaintenance)
                 .eventually(() -> parts.stop(NodeParts.Stage.CONSOLE))
                 .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
-                .eventually(this::releaseClientPort)
+                .eventually(listeners::release)
                 .eventually(kafka::close)
                 .eventually(() -> parts.stop(NodeParts.Stage.ROUTING))
                 .eventually(this::stopAudit)
@@ -672,8 +632,13 @@ public final class NodeWiring {
         return clientConnections;
     }
 
+    public NodeListeners listeners() {
+        return listeners;
+    }
+
+    /** Returns the default listener's client port, or 0 while it has none. */
     public int clientPort() {
-        return clientPort;
+        return Math.max(0, listeners.clientPortOf(""));
     }
 
     public RaftMetadata metadata() {

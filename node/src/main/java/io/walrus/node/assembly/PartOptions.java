@@ -13,7 +13,6 @@ final class PartOptions {
 
     static ProtocolOptions protocol(NodeOptions options) {
         return new ProtocolOptions(
-                options.clientHost(),
                 options.frameBytesMax(),
                 FileBudget.of(options.connectionsMax()).connections(),
                 options.inFlightRequestsMax(),

@@ -66,7 +66,7 @@ public final class StartFailure {
      */
     public static Throwable withPortOption(Throwable failure, NodeOptions options) {
         if (!(causeOf(failure, BindException.class) instanceof BindException refused)
-                || refused instanceof KafkaPort.Unavailable) {
+                || refused instanceof NodePort.Unavailable) {
             return failure;
         }
         if (causeOf(failure, MetadataStartException.class) instanceof MetadataStartException raft) {

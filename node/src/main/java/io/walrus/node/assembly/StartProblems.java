@@ -6,7 +6,9 @@ import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.assembly.options.Advertised;
+import io.walrus.node.assembly.options.ListenerOptions;
 import io.walrus.node.assembly.options.OptionRules;
+import io.walrus.node.security.ConfiguredListeners;
 import io.walrus.node.security.SecurityFiles;
 import io.walrus.text.PathText;
 import io.walrus.wal.Backend;
@@ -28,7 +30,7 @@ import java.util.stream.Stream;
 public final class StartProblems {
 
     /**
-     * @param flag the prefix of the port's flags
+     * @param flag the setting that determines the port
      */
     private record Listener(String flag, InetAddress host, int port) {
 
@@ -77,16 +79,18 @@ public final class StartProblems {
     }
 
     private void checkPorts() {
-        checkPort("client", options.clientHost(), options.clientPort());
-        checkPort("raft", options.raftHost(), options.raftPort());
-        checkPort("http", options.httpHost(), options.httpPort());
-        checkPort(
-                "kafka",
-                options.kafkaHost().isEmpty() ? options.clientHost() : options.kafkaHost(),
-                options.kafkaPort());
+        List<ListenerOptions.Port> ports = ConfiguredListeners.portsOf(options);
+        ports.stream().filter(port -> !port.isKafka()).forEach(this::checkPort);
+        checkPort("--raft-host", options.raftHost(), "--raft-port", options.raftPort());
+        checkPort("--http-host", options.httpHost(), "--http-port", options.httpPort());
+        ports.stream().filter(ListenerOptions.Port::isKafka).forEach(this::checkPort);
     }
 
-    private void checkPort(String flag, String host, int port) {
+    private void checkPort(ListenerOptions.Port port) {
+        checkPort(port.hostSetting(), port.host(), port.numberSetting(), port.number());
+    }
+
+    private void checkPort(String hostFlag, String host, String flag, int port) {
         if (port == NodeOptions.NO_PORT) {
             return;
         }
@@ -95,20 +99,20 @@ public final class StartProblems {
             for (Listener earlier : listeners) {
                 if (listener.collidesWith(earlier)) {
                     problems.add(
-                            "--%s-port and --%s-port are both %d; give each its own port"
+                            "%s and %s are both %d; give each its own port"
                                     .formatted(earlier.flag(), flag, port));
                 }
             }
             listeners.add(listener);
         } catch (UnknownHostException unknown) {
             problems.add(
-                    "--%s-host: cannot resolve %s; choose an address of this machine"
-                            .formatted(flag, host));
+                    "%s: cannot resolve %s; choose an address of this machine"
+                            .formatted(hostFlag, host));
         }
     }
 
     private void checkRaftAccess() {
-        if (listeners.stream().noneMatch(resolved -> resolved.flag().equals("raft"))) {
+        if (listeners.stream().noneMatch(resolved -> resolved.flag().equals("--raft-port"))) {
             return;
         }
         var member =
@@ -125,7 +129,11 @@ public final class StartProblems {
 
     /** A pipe can be read only once, which is left to the node. */
     private void checkFiles(Consumer<String> warnings) {
-        if (Stream.of(options.tlsCert(), options.tlsKey(), options.tlsCa(), options.tokensFile())
+        Stream<String> tlsFiles =
+                ConfiguredListeners.of(options).stream()
+                        .map(ListenerOptions::tls)
+                        .flatMap(tls -> Stream.of(tls.cert(), tls.key(), tls.ca()));
+        if (Stream.concat(tlsFiles, Stream.of(options.tokensFile()))
                 .map(Path::of)
                 .allMatch(
                         file ->

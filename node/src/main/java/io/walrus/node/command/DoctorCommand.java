@@ -1,7 +1,9 @@
 package io.walrus.node.command;
 
 import io.walrus.node.NodeOptions;
+import io.walrus.node.assembly.options.ListenerOptions;
 import io.walrus.node.command.doctor.DoctorReport;
+import io.walrus.node.security.ConfiguredListeners;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.Map;
@@ -90,10 +92,12 @@ public final class DoctorCommand implements Callable<Integer> {
         ExposedPort.warnings(options).forEach(report::warning);
         report.checkSettings(settings.problems(options, report::warning));
         report.checkMachine();
-        report.checkPort("client", hostOr(options.clientHost()), options.clientPort());
-        report.checkPort("raft", hostOr(options.raftHost()), options.raftPort());
-        report.checkPort("http", hostOr(options.httpHost()), options.httpPort());
-        report.checkPort("kafka", hostOr(ExposedPort.kafkaHost(options)), options.kafkaPort());
+        for (ListenerOptions.Port port : ConfiguredListeners.portsOf(options)) {
+            report.checkPort(
+                    port.protocol(), port.numberSetting(), hostOr(port.host()), port.number());
+        }
+        report.checkPort("raft", "--raft-port", hostOr(options.raftHost()), options.raftPort());
+        report.checkPort("http", "--http-port", hostOr(options.httpHost()), options.httpPort());
         report.checkDisk(options.directory(), millis, nanoClock);
         report.lines().forEach(out::println);
         return report.seriousProblems() == 0 ? 0 : 1;

@@ -1,11 +1,14 @@
 package io.walrus.node.command;
 
 import io.walrus.node.NodeOptions;
+import io.walrus.node.assembly.options.ListenerOptions;
+import io.walrus.node.security.ConfiguredListeners;
+import io.walrus.node.security.access.LoginMethod;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Warns of a port that other machines reach without tokens or TLS. */
 final class ExposedPort {
@@ -14,19 +17,19 @@ final class ExposedPort {
 
     /** One line for each port that is exposed. */
     static List<String> warnings(NodeOptions options) {
-        return Stream.of(warning(options), kafkaWarning(options), raftWarning(options))
-                .flatMap(Optional::stream)
-                .toList();
-    }
-
-    /** One line; empty if only this machine reaches the port, or tokens and TLS protect it. */
-    static Optional<String> warning(NodeOptions options) {
-        return warning(options, "client", options.clientHost(), options.clientPort());
-    }
-
-    /** As {@link #warning}, for the Kafka port. */
-    static Optional<String> kafkaWarning(NodeOptions options) {
-        return warning(options, "Kafka", kafkaHost(options), options.kafkaPort());
+        var lines = new ArrayList<String>();
+        for (ListenerOptions listener : ConfiguredListeners.of(options)) {
+            Optional<String> risk = riskOf(listener, !options.tokensFile().isEmpty());
+            for (ListenerOptions.Port port : listener.ports()) {
+                if (risk.isPresent() && !isLoopback(port.host())) {
+                    lines.add(
+                            "the %s is open on %s: %s"
+                                    .formatted(port.label(), port.host(), risk.get()));
+                }
+            }
+        }
+        raftWarning(options).ifPresent(lines::add);
+        return lines;
     }
 
     /** One line; empty if only this machine reaches the Raft port, or it requires TLS. */
@@ -46,24 +49,21 @@ final class ExposedPort {
         return Optional.of("the Raft port is open on " + options.raftHost() + ": " + what);
     }
 
-    static String kafkaHost(NodeOptions options) {
-        return options.kafkaHost().isEmpty() ? options.clientHost() : options.kafkaHost();
-    }
-
-    private static Optional<String> warning(
-            NodeOptions options, String name, String host, int port) {
-        boolean hasTokens = !options.tokensFile().isEmpty();
-        boolean hasTls = !options.tlsCert().isEmpty();
-        if (port == NodeOptions.NO_PORT || (hasTokens && hasTls) || isLoopback(host)) {
-            return Optional.empty();
+    /** Returns nothing if logins and TLS protect the listener. */
+    private static Optional<String> riskOf(ListenerOptions listener, boolean hasTokens) {
+        boolean hasTls = listener.tls().isOn();
+        String forTls = (listener.isDefault() ? "--" : "") + "tls-cert to enable TLS";
+        if (hasTokens
+                || !(listener.isDefault() || listener.logins().contains(LoginMethod.ANONYMOUS))) {
+            return hasTls
+                    ? Optional.empty()
+                    : Optional.of("tokens and entries are sent unencrypted; use " + forTls);
         }
-        String what =
-                hasTokens
-                        ? "tokens and entries are sent unencrypted; use --tls-cert to enable TLS"
-                        : "anyone who can reach it can read, write and delete data; use --tokens to"
-                                + " require authentication"
-                                + (hasTls ? "" : " and --tls-cert to enable TLS");
-        return Optional.of("the " + name + " port is open on " + host + ": " + what);
+        return Optional.of(
+                "anyone who can reach it can read, write and delete data; use %s to require authentication%s"
+                        .formatted(
+                                listener.isDefault() ? "--tokens" : "logins without 'anonymous'",
+                                hasTls ? "" : " and " + forTls));
     }
 
     /** An unknown host makes the start fail, with a better message. */

@@ -1,9 +1,13 @@
 package io.walrus.node.command;
 
+import io.walrus.metadata.ListenerAddresses;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
+import io.walrus.node.assembly.options.ListenerOptions;
+import io.walrus.node.assembly.options.ListenerText;
 import io.walrus.node.observe.WalrusVersion;
+import io.walrus.node.security.ConfiguredListeners;
 import io.walrus.text.HostPort;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,7 +46,7 @@ public final class StartMessage {
                         HostPort.text(options.raftHost(), node.raftPort()),
                         node.raftStatus().role().toLowerCase(Locale.ROOT),
                         members == 1 ? "a cluster of one" : members + " members",
-                        kafkaLine(node),
+                        listenerLines(node),
                         options.httpPort() == NodeOptions.NO_PORT
                                 ? ""
                                 : "  console  %s://%s/%n"
@@ -56,15 +60,43 @@ public final class StartMessage {
                         node.recovery().summary());
     }
 
-    private static String kafkaLine(WalrusNode node) {
-        NodeOptions options = node.options();
-        if (options.kafkaPort() == NodeOptions.NO_PORT) {
-            return "";
+    private static String listenerLines(WalrusNode node) {
+        var lines = new StringBuilder();
+        for (ListenerOptions listener : ConfiguredListeners.of(node.options())) {
+            String name = listener.name();
+            ListenerAddresses advertised = node.addressesOf(name);
+            if (!listener.isDefault()) {
+                lines.append(
+                        "  listener %s  %s; logins: %s%n"
+                                .formatted(
+                                        name,
+                                        listener.tls().isOn() ? "TLS" : "no TLS",
+                                        ListenerText.wordsOf(listener.logins())));
+                advertised
+                        .client()
+                        .map(
+                                address ->
+                                        portLine(
+                                                listener.client(),
+                                                node.clientPortOf(name),
+                                                address))
+                        .ifPresent(lines::append);
+            }
+            advertised
+                    .kafka()
+                    .map(address -> HostPort.text(address.host(), address.port()))
+                    .map(address -> portLine(listener.kafka(), node.kafkaPortOf(name), address))
+                    .ifPresent(lines::append);
         }
-        String listened = HostPort.text(ExposedPort.kafkaHost(options), node.kafkaPort());
-        String advertised = node.kafkaBootstrapServers();
-        return "  kafka    %s%s%n"
+        return lines.toString();
+    }
+
+    private static String portLine(ListenerOptions.Port port, int number, String advertised) {
+        String listened = HostPort.text(port.host(), number);
+        String label = (port.listener().isEmpty() ? "" : "  ") + port.protocol();
+        return "  %-8s %s%s%n"
                 .formatted(
+                        label,
                         listened,
                         advertised.equals(listened) ? "" : "  advertised as " + advertised);
     }

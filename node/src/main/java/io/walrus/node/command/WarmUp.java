@@ -4,6 +4,7 @@ import io.vertx.core.Vertx;
 import io.walrus.node.LocalCluster;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
+import io.walrus.node.security.ConfiguredListeners;
 import io.walrus.node.security.access.NewToken;
 import io.walrus.node.task.logging.LoggingBackend;
 import java.io.IOException;
@@ -167,7 +168,7 @@ final class WarmUp {
     }
 
     private void matchRealNode(NodeOptions.Draft draft) {
-        draft.kafkaPort = real.kafkaPort() == NodeOptions.NO_PORT ? NodeOptions.NO_PORT : 0;
+        draft.kafkaPort = ConfiguredListeners.serveKafka(real) ? 0 : NodeOptions.NO_PORT;
         draft.fsync = real.fsync();
         draft.storage = real.storage();
         draft.reads = real.reads();

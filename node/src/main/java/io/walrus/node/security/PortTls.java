@@ -2,44 +2,51 @@ package io.walrus.node.security;
 
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.ServerSSLOptions;
-import io.walrus.node.NodeOptions;
+import io.walrus.node.assembly.options.ListenerOptions;
 import io.walrus.node.security.tls.TlsFiles;
 import io.walrus.node.security.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * The TLS options of all of a node's ports. Certificates are read again when their files change,
- * without a restart.
+ * The TLS options of the ports that share one set of files. Certificates are read again when their
+ * files change, without a restart.
  */
 public final class PortTls {
 
     private final WatchedFiles<TlsSettings> watched;
-    private final Consumer<ServerSSLOptions> whenChanged;
+    private final List<Consumer<ServerSSLOptions>> subscribers = new CopyOnWriteArrayList<>();
     private volatile Optional<TlsSettings> current = Optional.empty();
 
-    /**
-     * @param whenChanged takes the options for ports after each change of the files
-     */
-    PortTls(NodeOptions options, Consumer<ServerSSLOptions> whenChanged) {
-        this.whenChanged = whenChanged;
+    PortTls(ListenerOptions listener) {
+        ListenerOptions.Tls paths = listener.tls();
         var files =
                 new TlsFiles(
-                        Path.of(options.tlsCert()),
-                        Path.of(options.tlsKey()),
-                        Optional.of(options.tlsCa()).filter(ca -> !ca.isEmpty()).map(Path::of));
+                        Path.of(paths.cert()),
+                        Path.of(paths.key()),
+                        Optional.of(paths.ca()).filter(ca -> !ca.isEmpty()).map(Path::of),
+                        listener.isDefault());
         Map<String, Path> byFlag = new HashMap<>();
-        if (!options.tlsCert().isEmpty()) {
-            byFlag.put("--tls-cert", files.certificate());
-            byFlag.put("--tls-key", files.key());
-            files.authority().ifPresent(authority -> byFlag.put("--tls-ca", authority));
+        if (paths.isOn()) {
+            String name = listener.name();
+            byFlag.put(ListenerOptions.setting(name, "tls-cert"), files.certificate());
+            byFlag.put(ListenerOptions.setting(name, "tls-key"), files.key());
+            files.authority()
+                    .ifPresent(ca -> byFlag.put(ListenerOptions.setting(name, "tls-ca"), ca));
         }
         this.watched = new WatchedFiles<>(byFlag, () -> read(files), this::take);
+    }
+
+    /** Passes the options for ports to a subscriber after each change of the files. */
+    public void whenChanged(Consumer<ServerSSLOptions> subscriber) {
+        subscribers.add(subscriber);
     }
 
     private TlsSettings read(TlsFiles files) throws IOException {
@@ -54,7 +61,7 @@ public final class PortTls {
         boolean first = current.isEmpty();
         current = Optional.of(read);
         if (!first) {
-            whenChanged.accept(read.forClients());
+            subscribers.forEach(subscriber -> subscriber.accept(read.forClients()));
         }
     }
 

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.NodeOptions;
+import io.walrus.node.assembly.options.ListenerOptions;
 import io.walrus.node.observe.health.SecurityState;
 import io.walrus.node.security.access.AuditLog;
 import io.walrus.node.security.access.Tokens;
@@ -11,10 +12,14 @@ import io.walrus.node.security.tls.TlsSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The certificate, key, authority and tokens files of a node. */
 public final class SecurityFiles {
@@ -22,17 +27,23 @@ public final class SecurityFiles {
     private static final System.Logger LOG = System.getLogger(SecurityFiles.class.getName());
 
     private final PortTls tls;
+    private final Map<ListenerOptions.Tls, PortTls> tlsByFiles = new LinkedHashMap<>();
     private final TokensFile tokens;
 
     /**
-     * @param whenTlsChanged takes the options for ports after each reload
+     * @param whenTlsChanged takes the options for ports after each reload of the node's own files
      * @param decoyKey see {@link Tokens#parse(String, Supplier)}
      */
     public SecurityFiles(
             NodeOptions options,
             Consumer<ServerSSLOptions> whenTlsChanged,
             Supplier<String> decoyKey) {
-        this.tls = new PortTls(options, whenTlsChanged);
+        List<ListenerOptions> listeners = ConfiguredListeners.of(options);
+        for (ListenerOptions listener : listeners) {
+            tlsByFiles.computeIfAbsent(listener.tls(), files -> new PortTls(listener));
+        }
+        this.tls = Objects.requireNonNull(tlsByFiles.get(listeners.get(0).tls()));
+        tls.whenChanged(whenTlsChanged);
         this.tokens = new TokensFile(options, decoyKey);
     }
 
@@ -49,11 +60,13 @@ public final class SecurityFiles {
 
     private List<String> load() {
         try {
-            tls.files().load();
+            for (PortTls one : tlsByFiles.values()) {
+                one.files().load();
+            }
             tokens.files().load();
             var warnings = new ArrayList<>(tokens.warnings());
-            if (tls.current().isPresent()) {
-                warnings.addAll(tls.current().orElseThrow().checkAtStart(Instant.now()));
+            for (TlsSettings settings : tlsInUse()) {
+                warnings.addAll(settings.checkAtStart(Instant.now()));
             }
             return warnings;
         } catch (Exception unusable) {
@@ -67,7 +80,7 @@ public final class SecurityFiles {
                 .onSuccess(
                         warnings -> {
                             warnings.forEach(line -> LOG.log(System.Logger.Level.WARNING, line));
-                            tls.files().watch(vertx);
+                            tlsByFiles.values().forEach(one -> one.files().watch(vertx));
                             tokens.files().watch(vertx);
                         })
                 .mapEmpty();
@@ -84,12 +97,26 @@ public final class SecurityFiles {
     }
 
     public void stop() {
-        tls.files().stop();
+        tlsByFiles.values().forEach(one -> one.files().stop());
         tokens.files().stop();
     }
 
     public PortTls tls() {
         return tls;
+    }
+
+    public PortTls tlsOf(ListenerOptions listener) {
+        return Objects.requireNonNull(tlsByFiles.get(listener.tls()));
+    }
+
+    private List<TlsSettings> tlsInUse() {
+        return tlsByFiles.values().stream().flatMap(one -> one.current().stream()).toList();
+    }
+
+    private static Optional<String> joined(Stream<Optional<String>> problems) {
+        return problems.flatMap(Optional::stream)
+                .distinct()
+                .reduce((one, other) -> one + "; " + other);
     }
 
     public Tokens rules() {
@@ -98,11 +125,13 @@ public final class SecurityFiles {
 
     public SecurityState state() {
         Instant now = Instant.now();
-        Optional<TlsSettings> settings = tls.current();
+        List<TlsSettings> settings = tlsInUse();
         return new SecurityState(
-                settings.map(inUse -> Duration.between(now, inUse.expiry())),
-                settings.flatMap(inUse -> inUse.invalidity(now)),
-                tls.files().problem(),
+                settings.stream()
+                        .map(inUse -> Duration.between(now, inUse.expiry()))
+                        .min(Duration::compareTo),
+                joined(settings.stream().map(inUse -> inUse.invalidity(now))),
+                joined(tlsByFiles.values().stream().map(one -> one.files().problem())),
                 tokens.files().problem());
     }
 }

@@ -3,6 +3,8 @@ package io.walrus.node.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.NodeOptions;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +20,12 @@ class ExposedPortTest {
                 });
     }
 
+    private static Optional<String> warning(String port, NodeOptions options) {
+        return ExposedPort.warnings(options).stream()
+                .filter(line -> line.startsWith("the " + port))
+                .findFirst();
+    }
+
     private static void withTls(NodeOptions.Draft draft) {
         draft.tlsCert = "node.crt";
         draft.tlsKey = "node.key";
@@ -29,9 +37,31 @@ class ExposedPortTest {
     }
 
     @Test
+    void eachListenerIsJudgedByItsOwnSettings() {
+        List<String> listeners =
+                List.of(
+                        "open host=192.0.2.1 kafka-port=1 logins=anonymous",
+                        "plain host=192.0.2.1 client-port=2",
+                        "safe host=192.0.2.1 client-port=3 tls-cert=a tls-key=b",
+                        "local client-port=4 logins=anonymous");
+
+        assertThat(
+                        ExposedPort.warnings(
+                                NodeOptions.DEFAULTS.with(draft -> draft.listeners = listeners)))
+                .satisfiesExactly(
+                        line ->
+                                assertThat(line)
+                                        .contains("Kafka port of listener 'open'", "anyone"),
+                        line ->
+                                assertThat(line)
+                                        .contains(
+                                                "client port of listener 'plain'", "unencrypted"));
+    }
+
+    @Test
     void openKafkaPortIsReportedToo() {
-        assertThat(ExposedPort.kafkaWarning(open(draft -> {}))).isEmpty();
-        assertThat(ExposedPort.kafkaWarning(open(draft -> draft.kafkaPort = 9092)))
+        assertThat(warning("Kafka", open(draft -> {}))).isEmpty();
+        assertThat(warning("Kafka", open(draft -> draft.kafkaPort = 9092)))
                 .hasValueSatisfying(
                         line -> assertThat(line).contains("Kafka port is open on 0.0.0.0"));
         NodeOptions local =
@@ -40,12 +70,12 @@ class ExposedPortTest {
                             draft.kafkaPort = 9092;
                             draft.kafkaHost = "127.0.0.1";
                         });
-        assertThat(ExposedPort.kafkaWarning(local)).isEmpty();
+        assertThat(warning("Kafka", local)).isEmpty();
     }
 
     @Test
     void openPortIsReportedWithBothWaysToProtectIt() {
-        assertThat(ExposedPort.warning(open(draft -> {})))
+        assertThat(warning("client", open(draft -> {})))
                 .hasValueSatisfying(
                         line ->
                                 assertThat(line)
@@ -77,14 +107,14 @@ class ExposedPortTest {
 
     @Test
     void tlsWithoutTokensIsReportedAsOpen() {
-        assertThat(ExposedPort.warning(open(ExposedPortTest::withTls)))
+        assertThat(warning("client", open(ExposedPortTest::withTls)))
                 .hasValueSatisfying(
                         line -> assertThat(line).contains("--tokens").doesNotContain("--tls"));
     }
 
     @Test
     void tokensWithoutTlsAreReportedAsReadable() {
-        assertThat(ExposedPort.warning(open(ExposedPortTest::withTokens)))
+        assertThat(warning("client", open(ExposedPortTest::withTokens)))
                 .hasValueSatisfying(
                         line -> assertThat(line).contains("--tls-cert").doesNotContain("--tokens"));
     }
@@ -92,20 +122,21 @@ class ExposedPortTest {
     @Test
     void protectedOrMissingPortIsNotReported() {
         assertThat(
-                        ExposedPort.warning(
+                        warning(
+                                "client",
                                 open(
                                         draft -> {
                                             withTls(draft);
                                             withTokens(draft);
                                         })))
                 .isEmpty();
-        assertThat(ExposedPort.warning(open(draft -> draft.clientPort = NodeOptions.NO_PORT)))
+        assertThat(warning("client", open(draft -> draft.clientPort = NodeOptions.NO_PORT)))
                 .isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "localhost", "::1"})
     void loopbackPortIsNotReported(String host) {
-        assertThat(ExposedPort.warning(open(draft -> draft.clientHost = host))).isEmpty();
+        assertThat(warning("client", open(draft -> draft.clientHost = host))).isEmpty();
     }
 }

@@ -184,7 +184,7 @@ final class SecurityFilesTest {
     private TlsSettings read(String crt, String key, String ca) throws IOException {
         Optional<Path> authority =
                 Optional.of(ca).filter(name -> !name.isEmpty()).map(dir::resolve);
-        return new TlsFiles(dir.resolve(crt), dir.resolve(key), authority).read();
+        return new TlsFiles(dir.resolve(crt), dir.resolve(key), authority, true).read();
     }
 
     private boolean trusts(SSLOptions side, String presented) throws Exception {

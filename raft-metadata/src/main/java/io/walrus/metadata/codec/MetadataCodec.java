@@ -252,6 +252,7 @@ public final class MetadataCodec {
         fields.putIfAbsent("retention", JSON.valueToTree(RetentionRule.EVERYTHING));
         fields.putIfAbsent("kafkaAddresses", fields.objectNode());
         fields.putIfAbsent("traits", fields.objectNode());
+        fields.putIfAbsent("listeners", fields.objectNode());
         fields.putIfAbsent("restore", fields.nullNode());
         fields.putIfAbsent("access", JSON.valueToTree(AccessPolicy.NONE));
         ClusterMetadata rest = JSON.treeToValue(fields, ClusterMetadata.class);
@@ -271,7 +272,8 @@ public final class MetadataCodec {
                 rest.kafkaAddresses(),
                 rest.traits(),
                 rest.restore(),
-                rest.access());
+                rest.access(),
+                rest.listeners());
     }
 
     private static void checkLevel(JsonNode level) {

@@ -13,6 +13,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.InGeneration;
 import io.walrus.metadata.KafkaAddress;
+import io.walrus.metadata.ListenerAddresses;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeTraits;
@@ -27,11 +28,13 @@ import io.walrus.metadata.RestoreCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SetKafkaAddress;
+import io.walrus.metadata.SetListeners;
 import io.walrus.metadata.TransactionChange;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TrimPoint;
 import io.walrus.metadata.UseSegment;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -105,6 +108,7 @@ final class TypeNames {
         @JsonSubTypes.Type(value = PatchProducers.class, name = "patch-producers"),
         @JsonSubTypes.Type(value = ChangeAccess.class, name = "change-access"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
+        @JsonSubTypes.Type(value = SetListeners.class, name = "set-listeners"),
         @JsonSubTypes.Type(value = UseSegment.class, name = "use-segment"),
         @JsonSubTypes.Type(value = OpenSegmentsCommand.UseSegments.class, name = "use-segments"),
         @JsonSubTypes.Type(value = OpenSegmentsCommand.TakeOver.class, name = "take-over"),
@@ -153,7 +157,9 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<Integer, NodeTraits> traits,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<PendingRestore> restore,
             @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = NoPolicy.class)
-                    AccessPolicy access) {}
+                    AccessPolicy access,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY)
+                    SortedMap<Integer, Map<String, ListenerAddresses>> listeners) {}
 
     /** A restore of the whole cluster is written as level 8 wrote it. */
     record OfRestores(

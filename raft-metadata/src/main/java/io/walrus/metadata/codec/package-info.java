@@ -28,6 +28,7 @@
  *   <li>{@code generation}, of a command that changes replicas: The generation of the segment.
  *   <li>{@code kafkaAddresses}, of the cluster: The host and port that each node advertises to
  *       Kafka clients.
+ *   <li>{@code listeners}, of the cluster: The addresses of each node's added listeners, by name.
  *   <li>{@code traits}, of the cluster: Each node's zone, and whether its disk is nearly full.
  *   <li>{@code restore}, the cluster: While a restore is unfinished, the id of its backup and the
  *       partitions that are staged.

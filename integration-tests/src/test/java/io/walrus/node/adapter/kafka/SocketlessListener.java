@@ -6,6 +6,7 @@ import io.walrus.metadata.KafkaAddress;
 import io.walrus.node.adapter.spi.KafkaFrontEnd;
 import io.walrus.node.adapter.spi.KafkaOptions;
 import io.walrus.node.adapter.tcp.ClientSocket;
+import io.walrus.node.security.access.Origin;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -31,7 +33,9 @@ public final class SocketlessListener {
             Executor groupThread,
             RandomGenerator random) {
         try {
-            shared = new KafkaListener().open(node, options, address, groupThread, random);
+            shared =
+                    new KafkaListener()
+                            .open(node, options, Map.of("", address), groupThread, random);
         } catch (IOException missing) {
             throw new UncheckedIOException(missing);
         }
@@ -64,7 +68,7 @@ public final class SocketlessListener {
             this.eventLoop = eventLoop;
             this.sent = sent;
             this.closed = closed;
-            this.connection = new KafkaConnection(this, eventLoop, shared);
+            this.connection = new KafkaConnection(this, Origin.of("127.0.0.1"), eventLoop, shared);
             keepCheckingTime();
         }
 

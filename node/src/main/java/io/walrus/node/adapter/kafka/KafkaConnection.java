@@ -102,7 +102,8 @@ final class KafkaConnection implements FrameReader.Owner {
     private long progressBytes;
     private boolean hasFinishedFrame;
 
-    KafkaConnection(ClientSocket socket, Executor eventLoop, KafkaVerticle.Shared shared) {
+    KafkaConnection(
+            ClientSocket socket, Origin origin, Executor eventLoop, KafkaVerticle.Shared shared) {
         this.socket = socket;
         this.eventLoop = eventLoop;
         this.shared = shared;
@@ -111,9 +112,7 @@ final class KafkaConnection implements FrameReader.Owner {
         this.replies = memory.newReservation(shared.memory().budget(NodeMemory.Use.REPLIES));
         InetSocketAddress address = socket.remoteAddress();
         this.clientName = HostPort.text(address.getHostString(), address.getPort());
-        this.authentication =
-                new Authentication(
-                        shared.access().newGate(Origin.of(address.getAddress().getHostAddress())));
+        this.authentication = new Authentication(shared.access().newGate(origin));
         var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
         this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
         var client = new RequestRunner.Client(address, socket.usesTls(), () -> isOpen);

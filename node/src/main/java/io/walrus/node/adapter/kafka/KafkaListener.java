@@ -1,8 +1,6 @@
 package io.walrus.node.adapter.kafka;
 
 import io.vertx.core.Deployable;
-import io.vertx.core.Future;
-import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.node.adapter.kafka.admin.AdminApis;
 import io.walrus.node.adapter.kafka.api.Brokers;
@@ -16,16 +14,18 @@ import io.walrus.node.adapter.kafka.group.GroupThread;
 import io.walrus.node.adapter.kafka.transaction.TransactionApis;
 import io.walrus.node.adapter.spi.KafkaFrontEnd;
 import io.walrus.node.adapter.spi.KafkaOptions;
+import io.walrus.node.adapter.tcp.ListeningPort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.IntPredicate;
 import java.util.random.RandomGenerator;
@@ -48,7 +48,6 @@ public final class KafkaListener implements KafkaFrontEnd {
     /** The version in the root POM. */
     private static final String KAFKA_VERSION = "4.3.1";
 
-    private final List<KafkaVerticle> verticles = new CopyOnWriteArrayList<>();
     private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
     private volatile KafkaVerticle.@Nullable Shared shared;
 
@@ -80,7 +79,7 @@ public final class KafkaListener implements KafkaFrontEnd {
     }
 
     @Override
-    public void open(Node node, KafkaOptions options, KafkaAddress advertised) {
+    public void open(Node node, KafkaOptions options, Map<String, KafkaAddress> advertised) {
         var groupThread = new GroupThread();
         closers.push(groupThread::close);
         open(node, options, advertised, groupThread, new SecureRandom());
@@ -90,11 +89,21 @@ public final class KafkaListener implements KafkaFrontEnd {
     KafkaVerticle.Shared open(
             Node node,
             KafkaOptions options,
-            KafkaAddress advertised,
+            Map<String, KafkaAddress> advertised,
             Executor groupThread,
             RandomGenerator random) {
         var topics = new KafkaTopics(node.metadata());
         closers.push(topics::close);
+        var brokers = new HashMap<String, Brokers>();
+        advertised.forEach(
+                (listener, address) ->
+                        brokers.put(
+                                listener,
+                                new Brokers(
+                                        node.self().nodeId(),
+                                        listener,
+                                        address,
+                                        node.liveNodes())));
         var services =
                 new KafkaServices(
                         node.self(),
@@ -108,7 +117,7 @@ public final class KafkaListener implements KafkaFrontEnd {
                         node.directory(),
                         options,
                         topics,
-                        new Brokers(node.self().nodeId(), advertised, node.liveNodes()),
+                        Map.copyOf(brokers),
                         groupThread,
                         random);
         List<KafkaApi> apis = new ArrayList<>(new AdminApis(services).apis());
@@ -136,16 +145,8 @@ public final class KafkaListener implements KafkaFrontEnd {
     }
 
     @Override
-    public Deployable newVerticle(int port, @Nullable ServerSSLOptions tls) {
-        var verticle = new KafkaVerticle(Objects.requireNonNull(shared), port, tls);
-        verticles.add(verticle);
-        return verticle;
-    }
-
-    @Override
-    public Future<Void> secure(ServerSSLOptions changed) {
-        return Future.all(verticles.stream().map(verticle -> verticle.secure(changed)).toList())
-                .mapEmpty();
+    public Deployable newVerticle(ListeningPort port) {
+        return new KafkaVerticle(Objects.requireNonNull(shared), port);
     }
 
     @Override

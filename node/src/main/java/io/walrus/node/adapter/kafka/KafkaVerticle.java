@@ -5,7 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
-import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.adapter.tcp.NettyChannel;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
@@ -20,7 +20,7 @@ import java.util.Set;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Accepts Kafka clients on one event loop. All instances of a node share one port. */
+/** Accepts Kafka clients on one event loop. Several instances share each port. */
 final class KafkaVerticle extends VerticleBase {
 
     /** What all connections of a node have in common. */
@@ -37,38 +37,32 @@ final class KafkaVerticle extends VerticleBase {
     private static final long CHECKS_PER_LIMIT = 4;
 
     private final Shared shared;
-    private final int port;
-    private final @Nullable ServerSSLOptions tls;
+    private final ListeningPort port;
     private final Set<KafkaConnection> connections = new HashSet<>();
     private volatile @Nullable NetServer server;
 
     /** Runs only while there are connections. */
     private long checkTimer;
 
-    KafkaVerticle(Shared shared, int port, @Nullable ServerSSLOptions tls) {
+    KafkaVerticle(Shared shared, ListeningPort port) {
         this.shared = shared;
         this.port = port;
-        this.tls = tls;
     }
 
     @Override
     public Future<?> start() {
 
-        NetServer created = vertx.createNetServer(shared.options().serverOptions(port, tls));
-        return created.connectHandler(this::serve)
-                .exceptionHandler(this::onHandshakeFailure)
-                .listen()
+        return port.listen(
+                        vertx,
+                        created ->
+                                created.connectHandler(this::serve)
+                                        .exceptionHandler(this::onHandshakeFailure))
                 .onSuccess(listening -> server = listening);
     }
 
     /** The port that it listens on, once it is deployed. */
     int port() {
         return Objects.requireNonNull(server).actualPort();
-    }
-
-    Future<?> secure(ServerSSLOptions changed) {
-        NetServer listening = server;
-        return listening == null ? Future.succeededFuture() : listening.updateSSLOptions(changed);
     }
 
     @Override
@@ -83,6 +77,7 @@ final class KafkaVerticle extends VerticleBase {
         var connection =
                 new KafkaConnection(
                         new NettyChannel(socket),
+                        port.originOf(socket),
                         task -> context.runOnContext(turn -> task.run()),
                         shared);
         if (connections.isEmpty()) {

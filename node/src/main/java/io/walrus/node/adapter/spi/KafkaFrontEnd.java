@@ -1,12 +1,11 @@
 package io.walrus.node.adapter.spi;
 
 import io.vertx.core.Deployable;
-import io.vertx.core.Future;
-import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.security.access.AccessControl;
@@ -16,10 +15,10 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Serves Kafka clients for one node. The methods are called in the order of their declaration. */
 public interface KafkaFrontEnd {
@@ -46,18 +45,15 @@ public interface KafkaFrontEnd {
     /** Loads the classes of Kafka's messages, which blocks. It can run while the node starts. */
     void prepare();
 
-    /** Creates the handlers of all APIs, which may block. */
-    void open(Node node, KafkaOptions options, KafkaAddress advertised);
-
     /**
-     * Returns a verticle that listens on the port. Deploy one for each event loop.
+     * Creates the handlers of all APIs, which may block.
      *
-     * @param tls how the port is secured, or null for plain TCP
+     * @param advertised the Kafka address of each listener that has one, by its name
      */
-    Deployable newVerticle(int port, @Nullable ServerSSLOptions tls);
+    void open(Node node, KafkaOptions options, Map<String, KafkaAddress> advertised);
 
-    /** Uses other certificates for new connections. */
-    Future<Void> secure(ServerSSLOptions changed);
+    /** Returns a verticle that listens on the port. Deploy one for each event loop. */
+    Deployable newVerticle(ListeningPort port);
 
     /** Releases what {@link #open} has created, which may block. */
     void close();

@@ -1,13 +1,9 @@
 package io.walrus.node.adapter.tcp;
 
-import io.vertx.core.net.NetServerOptions;
-import io.vertx.core.net.ServerSSLOptions;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Settings and limits of client connections.
  *
- * @param host address to listen on
  * @param frameBytesMax longest body of a frame, in bytes
  * @param connectionsMax open connections of the whole node; one more is told so and closed
  * @param inFlightRequestsMax unanswered requests of one connection, behind which it is not read
@@ -18,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param slowReaderMillis a peer that takes no reply for so long is closed
  */
 public record ProtocolOptions(
-        String host,
         int frameBytesMax,
         int connectionsMax,
         int inFlightRequestsMax,
@@ -38,24 +33,6 @@ public record ProtocolOptions(
         require(0 <= idleMillis, "an idle timeout of at least 0 (0 disables it)", idleMillis);
         require(1 <= frameMillis, "a frame timeout of at least 1 ms", frameMillis);
         require(1 <= slowReaderMillis, "a slow-reader timeout of at least 1 ms", slowReaderMillis);
-    }
-
-    /** Returns the socket options of a listener for clients, with TLS unless that is null. */
-    public NetServerOptions serverOptions(int port, @Nullable ServerSSLOptions tls) {
-        var net =
-                new NetServerOptions()
-                        .setHost(host)
-                        .setPort(port)
-                        .setTcpNoDelay(true)
-                        .setReuseAddress(true);
-        if (tls != null) {
-            net.setSsl(true)
-                    .setKeyCertOptions(tls.getKeyCertOptions())
-                    .setTrustOptions(tls.getTrustOptions())
-                    .setClientAuth(tls.getClientAuth())
-                    .setEnabledSecureTransportProtocols(tls.getEnabledSecureTransportProtocols());
-        }
-        return net;
     }
 
     /** Returns the shortest of the time limits for a connection. */

@@ -5,7 +5,6 @@ import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
-import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.adapter.verb.NativeVerbs;
 import io.walrus.node.assembly.membership.MembershipChanges;
@@ -14,7 +13,6 @@ import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.security.access.AccessControl;
-import io.walrus.node.security.access.Origin;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
@@ -37,9 +35,9 @@ public final class ProtocolVerticle extends VerticleBase {
     private static final long NO_TIMER = -1;
 
     private final ProtocolOptions options;
-    private final int port;
+    private final ListeningPort port;
     private final Services services;
-    private final ServerSSLOptions tls;
+
     private final ConnectionCounts counts;
     private final LongSupplier clockNanos;
     private final Set<ClientSession> sessions = new HashSet<>();
@@ -54,20 +52,17 @@ public final class ProtocolVerticle extends VerticleBase {
     /**
      * @param port the port to share
      * @param services where requests are sent
-     * @param tls how the port is secured; null: plain TCP
      * @param counts counts the connections of all instances of a node
      */
     public ProtocolVerticle(
             ProtocolOptions options,
-            int port,
+            ListeningPort port,
             Services services,
-            ServerSSLOptions tls,
             ConnectionCounts counts,
             LongSupplier clockNanos) {
         this.options = options;
         this.port = port;
         this.services = services;
-        this.tls = tls;
         this.counts = counts;
         this.clockNanos = clockNanos;
     }
@@ -75,18 +70,13 @@ public final class ProtocolVerticle extends VerticleBase {
     @Override
     public Future<?> start() {
 
-        server = vertx.createNetServer(options.serverOptions(port, tls));
-        return server.connectHandler(this::serve).listen();
+        return port.listen(vertx, created -> created.connectHandler(this::serve))
+                .onSuccess(listening -> server = listening);
     }
 
     /** Known once it is deployed. */
     public Context eventLoop() {
         return context;
-    }
-
-    /** Takes other certificates for connections from now on; any thread. */
-    public Future<Void> secure(ServerSSLOptions changed) {
-        return server.updateSSLOptions(changed).mapEmpty();
     }
 
     private long checkMillis() {
@@ -166,8 +156,7 @@ public final class ProtocolVerticle extends VerticleBase {
                         new RequestDispatcher(
                                 context,
                                 services,
-                                services.access()
-                                        .newGate(Origin.of(socket.remoteAddress().hostAddress())),
+                                services.access().newGate(port.originOf(socket)),
                                 true),
                         options,
                         services.memory(),

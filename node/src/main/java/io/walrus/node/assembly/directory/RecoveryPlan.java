@@ -111,7 +111,8 @@ public record RecoveryPlan(
                 Collections.emptySortedMap(),
                 Collections.emptySortedMap(),
                 Optional.empty(),
-                last.access());
+                last.access(),
+                Collections.emptySortedMap());
     }
 
     /** The survivor may have received entries of a segment before it learned of its first use. */

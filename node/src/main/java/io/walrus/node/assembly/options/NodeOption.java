@@ -117,6 +117,21 @@ public enum NodeOption {
                             "Time that an empty Kafka consumer group waits for more members before its first assignment")
                     .range("Kafka rebalance delay", 0, 300_000, "0 to 300000 ms")
                     .flag("MILLIS", "--kafka-rebalance-delay-millis")),
+    LISTENERS(
+            row(
+                            "listeners",
+                            Kind.LIST,
+                            List.of(),
+                            "Additional listeners, each as a name followed by settings, such as 'outside host=10.0.0.5 client-port=8090 kafka-port=9094 logins=scram+oidc'")
+                    .flag("LISTENER", "--listener")),
+    LOGINS(
+            row(
+                            "logins",
+                            Kind.LIST,
+                            List.of(),
+                            "Login methods of the default listener: anonymous, token, password, scram, certificate or oidc")
+                    .unset("token, password, scram, oidc")
+                    .flag("METHOD", "--logins")),
     RAFT_PORT(
             row(
                             "raftPort",

@@ -166,7 +166,10 @@ public final class OptionsText {
         } else if (byDefault instanceof Boolean) {
             kind = "true or false";
         } else if (byDefault instanceof List) {
-            kind = "a list of strings, such as [\"10.0.0.1:6000\"],";
+            kind =
+                    option == NodeOption.JOIN
+                            ? "a list of strings, such as [\"10.0.0.1:6000\"],"
+                            : "a list of strings";
         }
         return "expected %s for '%s', got a value of the wrong type or size"
                 .formatted(kind, option.key());

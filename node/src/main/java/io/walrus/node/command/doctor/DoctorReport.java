@@ -45,9 +45,9 @@ public final class DoctorReport {
      *
      * @param purpose the prefix of the port's flags
      */
-    public void checkPort(String purpose, String host, int port) {
+    public void checkPort(String purpose, String setting, String host, int port) {
         if (port > 0) {
-            findings.add(tryPort(purpose, host, port));
+            findings.add(tryPort(purpose, setting, host, port));
         }
     }
 
@@ -88,7 +88,7 @@ public final class DoctorReport {
     }
 
     /** Checks whether a node could listen on a port, by listening there for a moment. */
-    private static Finding tryPort(String purpose, String host, int port) {
+    private static Finding tryPort(String purpose, String setting, String host, int port) {
         String place = purpose + " port " + HostPort.text(host, port);
         try (ServerSocket socket = new ServerSocket()) {
             socket.setReuseAddress(true);
@@ -97,8 +97,8 @@ public final class DoctorReport {
         } catch (IOException taken) {
             return Finding.hurts(
                     "ports",
-                    "%s cannot be used: %s; stop the process that uses it, or choose another --%s-port"
-                            .formatted(place, taken.getMessage(), purpose));
+                    "%s cannot be used: %s; stop the process that uses it, or choose another %s"
+                            .formatted(place, taken.getMessage(), setting));
         }
     }
 }

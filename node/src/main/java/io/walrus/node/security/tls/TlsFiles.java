@@ -23,8 +23,9 @@ import javax.net.ssl.X509KeyManager;
  *     certificates that nodes may present, as during a renewal
  * @param key the unencrypted key of this node's certificate
  * @param authority the issuers of the certificates that clients and nodes must present
+ * @param isForNodes whether nodes present the certificate to each other, and not only to clients
  */
-public record TlsFiles(Path certificate, Path key, Optional<Path> authority) {
+public record TlsFiles(Path certificate, Path key, Optional<Path> authority, boolean isForNodes) {
 
     private static final Pattern KEY = Pattern.compile("-----BEGIN (RSA |EC )?PRIVATE KEY-----");
 

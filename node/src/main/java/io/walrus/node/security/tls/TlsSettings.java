@@ -60,7 +60,7 @@ public final class TlsSettings {
                         .setTrustOptions(trust)
                         .setHostnameVerificationAlgorithm(hasAuthority ? "HTTPS" : "");
         this.expiry = expiryOf(chain, trusted);
-        this.distrust = distrustOf(manager);
+        this.distrust = files.isForNodes() ? distrustOf(manager) : Optional.empty();
     }
 
     private static ServerSSLOptions server(PemKeyCertOptions pair) {

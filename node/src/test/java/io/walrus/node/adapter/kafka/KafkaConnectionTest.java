@@ -14,10 +14,12 @@ import io.vertx.core.Vertx;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.NewToken;
+import io.walrus.node.security.access.Origin;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
@@ -510,7 +512,6 @@ class KafkaConnectionTest {
                         () -> 0);
         var options =
                 new ProtocolOptions(
-                        "127.0.0.1",
                         1 << 20,
                         CONNECTIONS_MAX,
                         REQUESTS_MAX,
@@ -529,8 +530,7 @@ class KafkaConnectionTest {
                                 clock,
                                 new ConnectionLog(clock::nanoTime),
                                 new Outages(Set::of, Set::of, clock::nanoTime)),
-                        0,
-                        null);
+                        new ListeningPort("", Origin.DEFAULT_METHODS, "127.0.0.1", 0, () -> null));
         KafkaCluster.await(vertx.deployVerticle(verticle));
         port = verticle.port();
     }

@@ -13,18 +13,25 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
 
 /**
- * The cluster as Kafka clients see it. A broker is a live node that has a Kafka address. Its id is
- * the node's id, and its rack the node's zone. Any thread may call.
+ * The cluster as the Kafka clients of one listener see it. A broker is a live node that has a Kafka
+ * address on that listener. Its id is the node's id, and its rack the node's zone. Any thread may
+ * call.
  */
 public final class Brokers {
 
     private final int nodeId;
+    private final String listener;
     private final KafkaAddress advertised;
     private final Supplier<Set<Integer>> liveNodes;
     private final AtomicInteger referrals = new AtomicInteger();
 
-    public Brokers(int nodeId, KafkaAddress advertised, Supplier<Set<Integer>> liveNodes) {
+    public Brokers(
+            int nodeId,
+            String listener,
+            KafkaAddress advertised,
+            Supplier<Set<Integer>> liveNodes) {
         this.nodeId = nodeId;
+        this.listener = listener;
         this.advertised = advertised;
         this.liveNodes = liveNodes;
     }
@@ -69,7 +76,7 @@ public final class Brokers {
             if (id == nodeId) {
                 brokers.add(broker(view, id, advertised));
             } else if (live.contains(id)) {
-                view.kafkaAddress(id).ifPresent(address -> brokers.add(broker(view, id, address)));
+                addressOf(view, id).ifPresent(address -> brokers.add(broker(view, id, address)));
             }
         }
         return brokers.isEmpty() ? List.of(broker(view, nodeId, advertised)) : brokers;
@@ -105,6 +112,11 @@ public final class Brokers {
 
     public static int leaderEpoch(SegmentMetadata segment) {
         return (int) Math.min(segment.epoch(), Integer.MAX_VALUE);
+    }
+
+    /** Every Produce and Fetch gets here, so the default listener's native address is not built. */
+    private Optional<KafkaAddress> addressOf(ClusterMetadata view, int id) {
+        return listener.isEmpty() ? view.kafkaAddress(id) : view.addressesOf(id, listener).kafka();
     }
 
     private static Node broker(ClusterMetadata view, int id, KafkaAddress address) {

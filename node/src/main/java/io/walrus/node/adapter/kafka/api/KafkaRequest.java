@@ -40,6 +40,11 @@ public record KafkaRequest(
         return type.cast(body.data());
     }
 
+    /** Returns the name of the connection's listener, which is empty for the default one. */
+    public String listener() {
+        return rights.gate().login().origin().listener();
+    }
+
     public short version() {
         return context.apiVersion();
     }

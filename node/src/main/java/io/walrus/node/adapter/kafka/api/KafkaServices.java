@@ -11,6 +11,9 @@ import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -36,12 +39,23 @@ public record KafkaServices(
         LogDirectory directory,
         KafkaOptions options,
         KafkaTopics topics,
-        Brokers brokers,
+        Map<String, Brokers> brokersByListener,
         Executor groupThread,
         RandomGenerator random) {
 
     public int nodeId() {
         return self.nodeId();
+    }
+
+    /** Returns the brokers of the listener that a request has arrived on. */
+    public Brokers brokers(KafkaRequest request) {
+        return Objects.requireNonNull(brokersByListener.get(request.listener()));
+    }
+
+    /** Returns the brokers of the first listener. */
+    public Brokers brokers() {
+        return Objects.requireNonNull(
+                brokersByListener.get(Collections.min(brokersByListener.keySet())));
     }
 
     public DataPlane dataPlane() {

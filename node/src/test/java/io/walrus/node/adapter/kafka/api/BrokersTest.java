@@ -37,7 +37,7 @@ final class BrokersTest {
             view = view.apply(new MetadataCommand.RegisterNode(node, "")).next();
             view = view.apply(new SetKafkaAddress(id, node.storeId(), 1, address)).next();
         }
-        var brokers = new Brokers(1, new KafkaAddress("kafka", 1), () -> live);
+        var brokers = new Brokers(1, "", new KafkaAddress("kafka", 1), () -> live);
         return brokers.all(view).stream().map(Node::id).toList();
     }
 }
