@@ -34,7 +34,7 @@ public final class UserCommand extends Subcommand.Parent {
     abstract static class WithPassword extends PolicyChangeCommand {
         private static final int GENERATED_BYTES = 16;
 
-        @Parameters(paramLabel = "NAME", description = "The name of the user.")
+        @Parameters(index = "0", paramLabel = "NAME", description = "The name of the user.")
         String name;
 
         @Option(
@@ -47,6 +47,10 @@ public final class UserCommand extends Subcommand.Parent {
                 names = "--generate",
                 description = "Generate a random password, and print it to standard output.")
         private boolean generates;
+
+        /** The usual message about an extra argument would repeat a password. */
+        @Parameters(index = "1..*", hidden = true)
+        private List<String> extra = List.of();
 
         final void setPassword(boolean isNew, String done) {
             String password = password();
@@ -70,6 +74,9 @@ public final class UserCommand extends Subcommand.Parent {
         }
 
         private String password() {
+            require(
+                    extra.isEmpty(),
+                    "expected only the user's name; type the password at the prompt, or use --password-file FILE or --generate");
             if (generates) {
                 require(file == null, "--generate cannot be combined with --password-file");
                 var random = new byte[GENERATED_BYTES];

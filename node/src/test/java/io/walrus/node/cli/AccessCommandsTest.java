@@ -81,6 +81,7 @@ class AccessCommandsTest {
             Map<String, String> messages =
                     Map.ofEntries(
                             entry("user create shop --generate", "already exists"),
+                            entry("user create x hunter2", "only the user's name"),
                             entry("user create a:b --generate", "no colon"),
                             entry("user create ANONYMOUS --generate", "reserved"),
                             entry("user create reader --generate", "tokens file"),

@@ -13,6 +13,7 @@ import io.walrus.client.WalrusClient;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -65,6 +66,38 @@ class NothingSecretIsLoggedTest {
             logger.setAdditive(true);
             logger.setLevel(null);
         }
+    }
+
+    @Test
+    void changesOfUsersAreAuditedWithoutPasswordsOrVerifiers() {
+        var secrets = new ArrayList<>(List.of(SECRET));
+        try (NodeFixture node = NodeFixture.start(dir);
+                RawClient client = node.connect()) {
+            for (String user : List.of("ada", "a:b")) {
+                said.add(
+                        client.ask(
+                                "POLSET {\"set\":{\"users\":[{\"name\":\"%s\",\"password\":\"%s\"}]}}"
+                                        .formatted(user, SECRET)));
+            }
+            node.node()
+                    .view()
+                    .access()
+                    .users()
+                    .values()
+                    .forEach(one -> secrets.addAll(one.values()));
+            assertThat(client.ask("POLICY {\"part\":\"users\",\"with_verifiers\":true}"))
+                    .contains(secrets.subList(1, 3));
+            for (String report : List.of("METRICS", "HEALTH", "HELLO", "CATALOG 0")) {
+                said.add(client.ask(report));
+            }
+            await().untilAsserted(
+                            () ->
+                                    assertThat(String.join("\n", said))
+                                            .containsPattern("password of 'ada'.*ok")
+                                            .containsPattern("password of 'a:b'.*BAD_REQUEST")
+                                            .contains("read the password verifiers"));
+        }
+        assertThat(String.join("\n", said)).doesNotContain(secrets);
     }
 
     @Test

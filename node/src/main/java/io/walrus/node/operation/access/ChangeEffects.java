@@ -70,7 +70,15 @@ final class ChangeEffects {
         if (identity.source() == Identity.Source.TOKENS_FILE) {
             return true;
         }
-        var rules = new AccessRules(tokens, policy);
+        // Indexing the other ACLs would take much longer, and cannot change the answer.
+        List<Acl> ofCluster =
+                policy.acls().stream().filter(acl -> acl.resource() == Resource.CLUSTER).toList();
+        var rules =
+                new AccessRules(
+                        tokens,
+                        AccessPolicy.NONE.with(
+                                ChangeAccess.ofAcls(ofCluster, List.of())
+                                        .enforcing(policy.isEnforced())));
         boolean isAdmitted =
                 switch (identity.source()) {
                     case NONE -> rules.admitsAnonymous(caller.origin());
@@ -89,6 +97,10 @@ final class ChangeEffects {
                     ? Optional.empty()
                     : Optional.of(
                             "this makes every node require a login, even one without a tokens file");
+        }
+        if (before.isEnforced()) {
+            return Optional.of(
+                    "this lets anonymous clients use every resource that no ACL matches, through any node without a tokens file");
         }
         if (tokens.wantsToken()) {
             return change.equals(ChangeAccess.ofQuotas(change.quotas()))
