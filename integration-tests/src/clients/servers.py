@@ -24,6 +24,7 @@ class Cluster:
     bootstrap: str
     password: str = ""
     mechanism: str = "PLAIN"
+    user: str = USER
 
 
 @dataclass(frozen=True)

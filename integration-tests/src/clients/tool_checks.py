@@ -119,13 +119,14 @@ class KafkaTools:
         config.write_text(lines([
             "security.protocol=SASL_PLAINTEXT", f"sasl.mechanism={cluster.mechanism}",
             f"sasl.jaas.config=org.apache.kafka.common.security.{module} required"
-            f' username="{USER}" password="{cluster.password}";']))
+            f' username="{cluster.user}" password="{cluster.password}";']))
         return [*command, "--command-config", config]
 
 
 class ConsoleTools(KafkaTools):
     def checks(self):
-        return [self.records, self.groups, self.consumer_protocol, self.admin, self.sasl, self.transactions]
+        return [self.records, self.groups, self.consumer_protocol, self.admin, self.sasl, self.access,
+                self.transactions]
 
     def records(self, cluster, topic):
         self.create(cluster, topic, 1)
@@ -193,6 +194,30 @@ class ConsoleTools(KafkaTools):
             expect(f"{mechanism}=iterations=4096" in users, True)
         stranger = Cluster(cluster.bootstrap, "not-the-token")
         return refusal(self.command(stranger, "TopicCommand", "--list"), AUTHENTICATION_ERROR)
+
+    def access(self, cluster: Cluster, topic: str) -> None:
+        """The administrator's token creates a user, and then grants and revokes its rights."""
+        def configure(*arguments: str) -> str:
+            return self.call(cluster, "ConfigCommand", "--entity-type", "users", "--entity-name", topic, *arguments)
+
+        user = Cluster(cluster.bootstrap, "user-secret", "SCRAM-SHA-512", topic)
+        rights = ["--allow-principal", f"User:{topic}", "--producer", "--consumer", "--topic", topic, "--group", topic]
+        configure("--alter", "--add-config", f"{user.mechanism}=[iterations=8192,password={user.password}]")
+        configure("--alter", "--add-config", "producer_byte_rate=100000")
+        described = configure("--describe")
+        assert f"{user.mechanism}=iterations=8192" in described and "producer_byte_rate=100000" in described, described
+
+        self.call(cluster, "AclCommand", "--add", *rights)
+        listed = self.call(cluster, "AclCommand", "--list", "--topic", topic)
+        expect(sorted(re.findall(r"operation=(\w+)", listed)), ["CREATE", "DESCRIBE", "READ", "WRITE"])
+        self.produce(user, topic, ["granted"])
+        expect(self.consume(user, topic, "--group", topic, "--max-messages", 1), ["granted"])
+
+        self.call(cluster, "AclCommand", "--remove", "--force", *rights)
+        expect(self.call(user, "TopicCommand", "--list").split(), [])
+        configure("--alter", "--delete-config", "producer_byte_rate")
+        configure("--alter", "--delete-config", user.mechanism)
+        expect(configure("--describe").split(), [])
 
     def transactions(self, cluster, topic):
         self.create(cluster, topic, 3)

@@ -126,7 +126,6 @@ public final class KafkaListener implements KafkaFrontEnd {
         closers.push(groups::close);
         apis.addAll(groups.apis());
         apis.addAll(new TransactionApis(services).apis());
-        apis.add(ScramUsersApi.of(node.access()::rules));
         var opened =
                 new KafkaVerticle.Shared(
                         new ApiTable(apis, () -> node.metadata().view().featureLevel()),

@@ -52,6 +52,7 @@ public final class ScramVerifier {
 
     private static final int ITERATIONS_MAX = 16384;
     private static final int SALT_BYTES = 16;
+    private static final int SALT_BYTES_MAX = Mechanism.SHA_512.keyBytes;
     private static final Pattern TEXT = Pattern.compile("(\\d{1,5}):([^$]+)\\$([^:]+):(.+)");
 
     private final Mechanism mechanism;
@@ -100,7 +101,7 @@ public final class ScramVerifier {
     private boolean isWellFormed() {
         return iterations >= ITERATIONS_MIN
                 && iterations <= ITERATIONS_MAX
-                && salt.length <= Mechanism.SHA_512.keyBytes
+                && salt.length <= SALT_BYTES_MAX
                 && storedKey.length == mechanism.keyBytes
                 && serverKey.length == mechanism.keyBytes;
     }
@@ -132,10 +133,33 @@ public final class ScramVerifier {
 
     private static ScramVerifier derive(
             Mechanism mechanism, String password, byte[] salt, int iterations) {
-        Mac keys = macOf(mechanism, salted(mechanism, password, salt, iterations));
+        return ofSalted(mechanism, salted(mechanism, password, salt, iterations), salt, iterations);
+    }
+
+    /**
+     * Derives a verifier from a password that the client has already salted.
+     *
+     * @throws IllegalArgumentException if a value is outside the limits
+     */
+    public static ScramVerifier ofSalted(
+            Mechanism mechanism, byte[] saltedPassword, byte[] salt, int iterations) {
+        if (iterations < ITERATIONS_MIN || iterations > ITERATIONS_MAX) {
+            throw new IllegalArgumentException(
+                    "expected %d to %d iterations, got %d"
+                            .formatted(ITERATIONS_MIN, ITERATIONS_MAX, iterations));
+        }
+        if (salt.length == 0 || salt.length > SALT_BYTES_MAX) {
+            throw new IllegalArgumentException(
+                    "expected a salt of 1 to %d bytes, got %d"
+                            .formatted(SALT_BYTES_MAX, salt.length));
+        }
+        if (saltedPassword.length == 0) {
+            throw new IllegalArgumentException("expected a salted password, got an empty one");
+        }
+        Mac keys = macOf(mechanism, saltedPassword);
         byte[] storedKey = TokenHash.digest(mechanism.digest, keys.doFinal(utf8("Client Key")));
         return new ScramVerifier(
-                mechanism, iterations, salt, storedKey, keys.doFinal(utf8("Server Key")));
+                mechanism, iterations, salt.clone(), storedKey, keys.doFinal(utf8("Server Key")));
     }
 
     /** SCRAM's function Hi is PBKDF2, for which the JDK encodes a password as UTF-8. */

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import io.walrus.metadata.AccessPolicy;
+import io.walrus.metadata.ChangeAccess;
 import io.walrus.node.NodeFixture;
+import io.walrus.node.Policies;
 import io.walrus.node.security.access.NewToken;
 import io.walrus.node.security.access.ScramUser;
 import java.io.IOException;
@@ -16,6 +19,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.PasswordCallback;
@@ -24,6 +29,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.ResourceNotFoundException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
@@ -34,6 +40,8 @@ import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -197,6 +205,24 @@ final class KafkaScramTest {
                     .containsExactly(4096, 4096);
             assertThatThrownBy(() -> two.description("stranger").get())
                     .hasCauseInstanceOf(ResourceNotFoundException.class);
+        }
+    }
+
+    @Test
+    void ordinaryTokenSeesItsOwnQuotaAndNoAcls() throws Exception {
+        var quotas =
+                Stream.of("token:shop", "stranger")
+                        .map(
+                                user ->
+                                        new ChangeAccess.Quota(
+                                                user, AccessPolicy.PRODUCE_RATE, Optional.of(1e9)));
+        Policies.apply(node.node(), ChangeAccess.ofQuotas(quotas.toList()));
+
+        try (Admin shop = Admin.create(config(SHA_256, "CN=a,O=b", PASSWORD))) {
+            assertThat(shop.describeClientQuotas(ClientQuotaFilter.all()).entities().get())
+                    .containsOnlyKeys(new ClientQuotaEntity(Map.of("user", "token:shop")));
+            assertThatThrownBy(() -> shop.describeAcls(AclBindingFilter.ANY).values().get())
+                    .hasCauseInstanceOf(ClusterAuthorizationException.class);
         }
     }
 

@@ -2,14 +2,11 @@ package io.walrus.node.adapter.kafka.admin;
 
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
-import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.errors.SecurityDisabledException;
-import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -24,6 +21,9 @@ public final class AdminApis {
     private final LogDirsApi logDirs;
     private final QuorumApi quorum;
     private final ElectionApi elections;
+    private final AclApis acls;
+    private final ScramUsersApi users;
+    private final QuotaApis quotas;
 
     public AdminApis(KafkaServices services) {
         var topicConfigs = new TopicConfigs(services.options(), services.memory().recordBytesMax());
@@ -35,6 +35,9 @@ public final class AdminApis {
         this.topics = new TopicApis(services, topicConfigs);
         this.configs = new ConfigApis(services, topicConfigs);
         this.resources = new ConfigResources(services);
+        this.acls = new AclApis(services);
+        this.users = new ScramUsersApi(services);
+        this.quotas = new QuotaApis(services);
     }
 
     public List<KafkaApi> apis() {
@@ -53,10 +56,13 @@ public final class AdminApis {
                 KafkaApi.query(ApiKeys.DESCRIBE_QUORUM, 0, 1, quorum::describe),
                 KafkaApi.query(ApiKeys.ELECT_LEADERS, 0, 2, elections::elect),
                 KafkaApi.of(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, AdminApis::noReassignments),
-                KafkaApi.of(ApiKeys.DESCRIBE_CLIENT_QUOTAS, 0, 1, AdminApis::noQuotas),
-                new KafkaApi(ApiKeys.DESCRIBE_ACLS, 1, 3, AdminApis::refuseAcls),
-                new KafkaApi(ApiKeys.CREATE_ACLS, 1, 3, AdminApis::refuseAcls),
-                new KafkaApi(ApiKeys.DELETE_ACLS, 1, 3, AdminApis::refuseAcls));
+                KafkaApi.query(ApiKeys.DESCRIBE_ACLS, 1, 3, acls::describe),
+                KafkaApi.of(ApiKeys.CREATE_ACLS, 1, 3, acls::create),
+                KafkaApi.of(ApiKeys.DELETE_ACLS, 1, 3, acls::delete),
+                KafkaApi.query(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, 0, users::describe),
+                KafkaApi.of(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, 0, 0, users::alter),
+                KafkaApi.query(ApiKeys.DESCRIBE_CLIENT_QUOTAS, 0, 1, quotas::describe),
+                KafkaApi.of(ApiKeys.ALTER_CLIENT_QUOTAS, 0, 1, quotas::alter));
     }
 
     /** The replicas of a partition change at a rollover, which is a single step. */
@@ -64,17 +70,5 @@ public final class AdminApis {
         request.rights().requireOnCluster(Operation.DESCRIBE);
         return CompletableFuture.completedStage(
                 new ListPartitionReassignmentsResponseData().setErrorMessage(null));
-    }
-
-    private static CompletionStage<ApiMessage> noQuotas(KafkaRequest request) {
-        return CompletableFuture.completedStage(
-                new DescribeClientQuotasResponseData().setErrorMessage(null));
-    }
-
-    /** Tools expect this error from a broker without an authorizer, and continue without ACLs. */
-    private static CompletionStage<KafkaReply> refuseAcls(KafkaRequest request) {
-        return CompletableFuture.failedStage(
-                new SecurityDisabledException(
-                        "Walrus has no ACLs; rights are set in the node's tokens file"));
     }
 }

@@ -120,6 +120,7 @@ final class ClusterCalls {
         return switch (code) {
             case NO_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
             case BAD_TOPIC -> Errors.INVALID_TOPIC_EXCEPTION;
+            case FORBIDDEN -> Errors.CLUSTER_AUTHORIZATION_FAILED;
             case AT_LIMIT -> Errors.POLICY_VIOLATION;
             case BAD_REQUEST, UNSUPPORTED -> Errors.INVALID_REQUEST;
             case UNKNOWN -> Errors.REQUEST_TIMED_OUT;

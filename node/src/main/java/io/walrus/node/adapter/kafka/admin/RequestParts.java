@@ -59,7 +59,7 @@ final class RequestParts {
     }
 
     /** Any other exception is a bug, which fails the whole request. */
-    private static ApiError errorOf(Throwable failure) {
+    static ApiError errorOf(Throwable failure) {
         Throwable cause = Errors.maybeUnwrapException(failure);
         if (cause instanceof ApiException refused) {
             return new ApiError(Errors.forException(refused), refused.getMessage());

@@ -36,7 +36,6 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
@@ -46,7 +45,6 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.PolicyViolationException;
-import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -441,9 +439,6 @@ class AdminApisTest {
 
     @Test
     void unsupportedApisFailAtOnce() {
-        assertThatThrownBy(() -> admin.describeAcls(AclBindingFilter.ANY).values().get())
-                .hasCauseInstanceOf(SecurityDisabledException.class)
-                .hasMessageContaining("tokens file");
         assertFails(
                 admin.describeDelegationToken().delegationTokens(),
                 UnsupportedVersionException.class);
@@ -460,15 +455,11 @@ class AdminApisTest {
         for (var api : offered.apiKeys()) {
             ApiKeys key = ApiKeys.forId(api.apiKey());
             int min = Math.max(api.minVersion(), key.oldestVersion());
-            if (!key.name.endsWith("Acls")) {
-                rows.add(
-                        "| %s | %s |"
-                                .formatted(
-                                        key.name,
-                                        min == api.maxVersion()
-                                                ? min
-                                                : min + "–" + api.maxVersion()));
-            }
+            rows.add(
+                    "| %s | %s |"
+                            .formatted(
+                                    key.name,
+                                    min == api.maxVersion() ? min : min + "–" + api.maxVersion()));
         }
 
         assertThat(Files.readAllLines(page))
