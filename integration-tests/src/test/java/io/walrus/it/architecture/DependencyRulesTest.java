@@ -33,6 +33,7 @@ class DependencyRulesTest {
     private static final Set<String> OTHER_USERS_OF_THE_WIRE =
             Set.of(
                     "AccessGate",
+                    "VerbRights",
                     "MembershipChanges",
                     "RaftMembershipChanges",
                     "HealthCheck",

@@ -1,5 +1,6 @@
 package io.walrus.node.assembly;
 
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Deployable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -154,6 +155,7 @@ public final class NodeWiring {
      */
     public Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
         outOfMemory.start();
+        access.awaitPolicy();
         access.audit()
                 .start(
                         options.nodeId(),
@@ -171,6 +173,7 @@ public final class NodeWiring {
                 .compose(held -> watchDisk())
                 .compose(watched -> console.open(this::deployConsole, tls.forServer()))
                 .compose(opened -> startMetadata().recover(this::rejoinIfOutdated))
+                .andThen(this::trustPolicy)
                 .compose(started -> folders.stamp(metadata))
                 .compose(stamped -> PeerChecks.start(options, metadata, access))
                 .compose(checked -> startRouting())
@@ -342,6 +345,13 @@ public final class NodeWiring {
                         live ->
                                 metadata.failure()
                                         .whenComplete((none, cause) -> tellFailure(cause)));
+    }
+
+    /** A node that has joined has applied its own registration, and so every earlier change. */
+    private void trustPolicy(AsyncResult<Void> joined) {
+        if (joined.succeeded()) {
+            access.policyLoaded(() -> clockNanos.getAsLong() - metadata.leaseDeadlineNanos());
+        }
     }
 
     /** A member that was recognised as an old copy joins as a new store when it starts again. */

@@ -1,12 +1,16 @@
 package io.walrus.node.adapter.console;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.Acl.Operation;
+import io.walrus.node.security.access.Need;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** The changes that the console can make. */
 enum Action {
@@ -28,15 +32,19 @@ enum Action {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    static Refusals refusals(Viewer viewer, String topic) {
+    static Refusals refusals(Viewer viewer, String topic, @Nullable String group) {
         var reasons = new TreeMap<String, String>();
         for (Action action : values()) {
-            action.refusal(viewer, topic).ifPresent(reason -> reasons.put(action.word(), reason));
+            action.refusal(viewer, topic, group)
+                    .ifPresent(reason -> reasons.put(action.word(), reason));
         }
         return new Refusals(reasons);
     }
 
-    Optional<String> refusal(Viewer viewer, String topic) {
+    Optional<String> refusal(Viewer viewer, String topic, @Nullable String group) {
+        if (viewer.isUser()) {
+            return viewer.whyReadOnly().or(() -> viewer.gate().refusal(what, needs(topic, group)));
+        }
         Command example = exampleOn(topic);
         String right = example.verb().access().name().toLowerCase(Locale.ROOT);
         String advice =
@@ -45,7 +53,14 @@ enum Action {
         return viewer.refusal(example).map(refused -> viewer.whyReadOnly().orElse(advice));
     }
 
-    /** Rights depend only on the verb and the topic. */
+    private List<Need> needs(String topic, @Nullable String group) {
+        Need onTopic = Need.onTopic(this == APPEND ? Operation.WRITE : Operation.READ, topic);
+        return this == APPEND || group == null
+                ? List.of(onTopic)
+                : List.of(onTopic, Need.onGroup(Operation.READ, group));
+    }
+
+    /** A token's rights depend only on the verb and the topic. */
     private Command exampleOn(String topic) {
         return switch (this) {
             case APPEND -> new Command.Put(topic, Buffer.buffer());

@@ -172,7 +172,11 @@ final class ActionApi {
     private Future<JsonObject> run(
             Action action, boolean isPreview, ActionBody body, Viewer viewer) {
         List<TopicMetadata> partitions = viewer.partitions(reports, body.text("topic"));
-        Optional<String> refusal = action.refusal(viewer, partitions.get(0).name());
+        Optional<String> refusal =
+                action.refusal(
+                        viewer,
+                        partitions.get(0).name(),
+                        body.json().getValue("group") instanceof String group ? group : null);
         if (refusal.isPresent()) {
             throw new RequestRefused(403, refusal.get());
         }

@@ -87,7 +87,7 @@ final class ClusterApi {
         }
         running++;
         Executor worker = task -> context.executeBlocking(Executors.callable(task), false);
-        ClusterQuery query = queries.start(worker, viewer);
+        ClusterQuery query = queries.start(worker, viewer.scope());
         var request = new Request(query, params, viewer);
         CompletionStage<String> text =
                 CompletableFuture.completedStage(path)
@@ -147,7 +147,8 @@ final class ClusterApi {
                 case "ends" -> ends().thenApply(this::ifStillReadable);
                 case "tail" -> tail().thenApply(this::ifStillReadable);
                 case "actions" ->
-                        CompletableFuture.completedStage(Action.refusals(viewer, topic().name()));
+                        CompletableFuture.completedStage(
+                                Action.refusals(viewer, topic().name(), params.get("group")));
                 default ->
                         throw new RequestRefused(
                                 404, "not found; the paths under /api/v1/cluster/ are " + PATHS);

@@ -8,6 +8,8 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.status.NodeHealth;
 import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.Need;
+import io.walrus.node.security.access.RequestLogins;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Stages;
 import java.util.Optional;
@@ -36,7 +38,7 @@ final class HttpRequests {
     private final ActionApi actions;
     private final LiveFeed live;
     private final Page page;
-    private final AccessControl rules;
+    private final RequestLogins logins;
 
     HttpRequests(
             Vertx vertx,
@@ -56,7 +58,7 @@ final class HttpRequests {
         this.actions = actions;
         this.live = live;
         this.page = page;
-        this.rules = rules;
+        this.logins = new RequestLogins(rules);
     }
 
     /**
@@ -92,20 +94,25 @@ final class HttpRequests {
             answer.problem(
                     405, "this path is read-only; expected GET or HEAD, got " + request.method());
         } else {
-            Viewer viewer = Viewer.of(request, rules, options);
-            if (isAllowed(request.path(), viewer)) {
+            Viewer viewer = Viewer.of(request, logins, options);
+            Optional<String> outage = viewer.outage();
+            if (outage.isPresent() && !isPublic(request.path())) {
+                refuseForNow(request, outage.get(), answer);
+            } else if (isAllowed(request.path(), viewer)) {
                 route(request, viewer, answer);
             } else {
-                refuseWithoutToken(request, answer);
+                refuseWithoutRights(request, viewer, answer);
             }
         }
     }
 
     /** The console's scripts and styles contain no data, and its sign-in form needs them. */
+    private boolean isPublic(String path) {
+        return isOpen(path) || page.hasFile(path);
+    }
+
     private boolean isAllowed(String path, Viewer viewer) {
-        return isOpen(path)
-                || page.hasFile(path)
-                || (isFiltered(path) ? viewer.isSignedIn() : viewer.seesAll());
+        return isPublic(path) || (isFiltered(path) ? viewer.isSignedIn() : viewer.seesAll());
     }
 
     /** Whether the answer covers only the topics that the token may see. */
@@ -134,12 +141,25 @@ final class HttpRequests {
                         + " connections (httpConnectionsMax); close a console or try again");
     }
 
+    /** A browser gets the page, which shows the reason and reconnects. */
+    private void refuseForNow(HttpServerRequest request, String reason, HttpAnswer answer) {
+        answer.response().putHeader("Retry-After", "1").setStatusCode(503);
+        if (isForBrowser(request)) {
+            file(request, answer);
+        } else {
+            answer.problem(503, reason);
+        }
+    }
+
+    private static boolean isForBrowser(HttpServerRequest request) {
+        return Page.isView(request.path())
+                && String.valueOf(request.getHeader("Accept")).contains("text/html");
+    }
+
     /** The body for a view is the page itself, which asks for a token and sends it from then on. */
-    private void refuseWithoutToken(HttpServerRequest request, HttpAnswer answer) {
+    private void refuseWithoutRights(HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
         String path = request.path();
-        boolean isForBrowser =
-                Page.isView(path)
-                        && String.valueOf(request.getHeader("Accept")).contains("text/html");
+        boolean isForBrowser = isForBrowser(request);
         boolean isFromPage = request.headers().contains("X-Requested-With");
         answer.response()
                 .putHeader(
@@ -151,11 +171,25 @@ final class HttpRequests {
             answer.response().setStatusCode(401);
             file(request, answer);
         } else {
-            answer.problem(
-                    401,
-                    "this path requires a token that can read %s; send it as 'Authorization: Bearer TOKEN', or enter it as the password in your browser"
-                            .formatted(isFiltered(path) ? "a topic" : "every topic"));
+            answer.problem(401, whatIsRequired(path, viewer));
         }
+    }
+
+    private static String whatIsRequired(String path, Viewer viewer) {
+        if (viewer.isUser()) {
+            return viewer.gate()
+                    .refusal("read this path", Need.OVERVIEW)
+                    .filter(why -> !isFiltered(path))
+                    .orElse(
+                            "this path requires 'describe' on a topic or on the cluster; 'walrus acl check' shows which rule decides");
+        }
+        boolean hasUsers = !viewer.gate().control().rules().policy().users().isEmpty();
+        return "this path requires a token that can read %s; send it as 'Authorization: Bearer TOKEN', or enter it as the password in your browser%s"
+                .formatted(
+                        isFiltered(path) ? "a topic" : "every topic",
+                        hasUsers
+                                ? ". A user sends its name and password with basic authentication"
+                                : "");
     }
 
     private boolean namesThisMachine(HttpServerRequest request) {
@@ -233,7 +267,7 @@ final class HttpRequests {
                     Stages.onComplete(
                             reports.cursors(), text -> answer.json(200, text), answer::failed);
             case "health" ->
-                    onEventLoop(reports.verdict(viewer::sees))
+                    onEventLoop(reports.verdict(viewer::sees, viewer.gate().isConfined()))
                             .onComplete(text -> answer.json(200, text), answer::failed);
             case "groups" ->
                     Stages.onComplete(

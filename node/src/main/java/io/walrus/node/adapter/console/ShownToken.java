@@ -28,18 +28,26 @@ final class ShownToken {
 
     /** Empty if the Authorization header has no token that can be read. */
     static String in(@Nullable String header) {
-        String scheme = header == null ? "" : header.toLowerCase(Locale.ROOT);
         if (isBearer(header)) {
             return header.substring(BEARER.length()).strip();
         }
-        return scheme.startsWith(BASIC) ? passwordIn(header.substring(BASIC.length())) : "";
+        String pair = pairIn(header);
+        return pair.substring(pair.indexOf(':') + 1);
     }
 
-    private static String passwordIn(String encoded) {
+    /** Returns the user name of basic authentication, or an empty string. */
+    static String userIn(@Nullable String header) {
+        String pair = pairIn(header);
+        return pair.substring(0, Math.max(0, pair.indexOf(':')));
+    }
+
+    private static String pairIn(@Nullable String header) {
+        if (header == null || !header.toLowerCase(Locale.ROOT).startsWith(BASIC)) {
+            return "";
+        }
         try {
-            byte[] decoded = Base64.getDecoder().decode(encoded.strip());
-            String pair = new String(decoded, StandardCharsets.UTF_8);
-            return pair.substring(pair.indexOf(':') + 1);
+            byte[] decoded = Base64.getDecoder().decode(header.substring(BASIC.length()).strip());
+            return new String(decoded, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException notBase64) {
             return "";
         }

@@ -2,14 +2,17 @@ package io.walrus.node.adapter.console;
 
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
+import io.walrus.internal.PasswordToken;
 import io.walrus.metadata.Acl.Operation;
+import io.walrus.metadata.Acl.Resource;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.observe.page.ClientScope;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.HttpReports;
-import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.Origin;
+import io.walrus.node.security.access.Need;
+import io.walrus.node.security.access.RequestLogins;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -18,11 +21,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the sender of one request may see and change. Every question consults the rules that are in
- * force, so a revoked token also ends a live feed. Any thread may call.
+ * force, so a revoked login also ends a live feed. Any thread may call.
  */
-final class Viewer implements ClusterQuery.Scope {
+final class Viewer {
 
     private final AccessGate gate;
+    private final ClientScope scope;
+    private final boolean hasPassword;
 
     private final boolean isLoopback;
     private final boolean isFromAnotherSite;
@@ -39,44 +44,77 @@ final class Viewer implements ClusterQuery.Scope {
             boolean isLoopback,
             @Nullable String site) {
         this.gate = gate;
-        String token = ShownToken.in(authorization);
+        this.scope = new ClientScope(gate);
+        this.hasPassword =
+                PasswordToken.parse(ShownToken.in(authorization)).isPresent()
+                        || !ShownToken.userIn(authorization).isEmpty();
         this.isBearer = ShownToken.isBearer(authorization);
         this.isLoopback = isLoopback;
         this.isFromAnotherSite = "cross-site".equals(site) || "same-site".equals(site);
-        gate.login().introduce(token);
     }
 
-    static Viewer of(HttpServerRequest request, AccessControl rules, ConsoleOptions options) {
+    static Viewer of(HttpServerRequest request, RequestLogins logins, ConsoleOptions options) {
+        String authorization = request.getHeader("Authorization");
         return new Viewer(
-                rules.newGate(Origin.of(request.remoteAddress().hostAddress())),
-                request.getHeader("Authorization"),
+                logins.gateOf(
+                        request.remoteAddress().hostAddress(),
+                        ShownToken.userIn(authorization),
+                        ShownToken.in(authorization)),
+                authorization,
                 options.isLoopback(),
                 request.getHeader("Sec-Fetch-Site"));
     }
 
-    @Override
-    public boolean seesAll() {
-        return gate.maySeeAll();
+    ClusterQuery.Scope scope() {
+        return scope;
+    }
+
+    AccessGate gate() {
+        return gate;
+    }
+
+    /**
+     * Returns why the node cannot judge this viewer now. A node with a tokens file still asks for a
+     * token.
+     */
+    Optional<String> outage() {
+        return gate.outage()
+                .filter(
+                        why ->
+                                hasPassword
+                                        || gate.isIntroduced()
+                                        || !gate.control().rules().tokens().wantsToken());
+    }
+
+    boolean seesAll() {
+        return scope.seesAll() && gate.outage().isEmpty();
     }
 
     /** Whether the console may be used at all. */
     boolean isSignedIn() {
-        return seesAll() || gate.mayReadSomeTopic();
+        return gate.isToken()
+                ? seesAll() || gate.mayReadSomeTopic()
+                : gate.mayOnCluster(Operation.DESCRIBE)
+                        || gate.rights().mayAny(Operation.DESCRIBE, Resource.TOPIC);
     }
 
-    @Override
-    public boolean sees(String topic) {
-        return gate.mayOnTopic(Operation.READ, topic) || seesAll();
+    boolean sees(String topic) {
+        return scope.sees(topic);
     }
 
-    @Override
-    public boolean owns(String transactionalId) {
-        return gate.mayUseTransactionalId(transactionalId);
+    /** Returns whether the cluster's ACLs decide for this viewer. */
+    boolean isUser() {
+        return gate.isIntroduced() && !gate.isToken();
+    }
+
+    /** Returns whether the viewer is admitted only because the node requires no login. */
+    private boolean isGuest() {
+        return !gate.control().rules().isEnforced() && gate.name().isEmpty();
     }
 
     /** Returns why the entries of a topic may not be shown. */
     Optional<String> entriesRefusal(String topic) {
-        if (!isLoopback && !gate.control().rules().isEnforced()) {
+        if (!isLoopback && isGuest()) {
             return Optional.of(
                     "this node hides entries, because it has no tokens and its HTTP port does not"
                             + " listen on a loopback address. To read them here, create a token with"
@@ -91,6 +129,9 @@ final class Viewer implements ClusterQuery.Scope {
             return Optional.of(
                     "entries are not served to a request from another site; open the console"
                             + " directly");
+        }
+        if (isUser()) {
+            return gate.refusal("read entries", List.of(Need.onTopic(Operation.READ, topic)));
         }
         return gate.mayOnTopic(Operation.READ, topic)
                 ? Optional.empty()
@@ -120,12 +161,15 @@ final class Viewer implements ClusterQuery.Scope {
                 404,
                 seesAll()
                         ? "unknown topic; it may have been deleted"
-                        : "unknown topic; it may have been deleted, or this token may not read it");
+                        : "unknown topic; it may have been deleted, or this "
+                                + (isUser()
+                                        ? "user may not describe it"
+                                        : "token may not read it"));
     }
 
     /** Returns why the viewer may change nothing, whichever rights the token has. */
     Optional<String> whyReadOnly() {
-        if (!gate.control().rules().isEnforced()) {
+        if (isGuest()) {
             return Optional.of(
                     "the console is read-only, because this node has no tokens; to make changes here, start the nodes with --tokens and sign in");
         }
@@ -139,19 +183,12 @@ final class Viewer implements ClusterQuery.Scope {
     /** Returns why an action may not run a command. The rights are those of the client port. */
     Optional<String> refusal(Command command) {
         return whyReadOnly()
-                .or(
-                        () ->
-                                gate.refusal(command.unpinned())
-                                        .map(reply -> ((Reply.Err) reply).message()));
+                .or(() -> gate.refusal(command).map(reply -> ((Reply.Err) reply).message()));
     }
 
-    AccessGate gate() {
-        return gate;
-    }
-
-    /** Describes the viewer to the page. The token's name is absent on a node without tokens. */
+    /** Describes the viewer to the page. The name is absent without a login. */
     JsonObject toJson() {
         JsonObject json = new JsonObject().put("seesAll", seesAll());
-        return gate.control().rules().isEnforced() ? json.put("name", gate.name()) : json;
+        return isGuest() ? json : json.put("name", gate.name());
     }
 }

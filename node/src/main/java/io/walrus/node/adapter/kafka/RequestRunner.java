@@ -273,7 +273,7 @@ final class RequestRunner {
             var reply = authentication.authenticate(authenticate.data().authBytes());
             return send(request, reply, reply.errorMessage());
         }
-        Optional<String> refusal = authentication.refusal();
+        Optional<String> refusal = authentication.refusal().or(authentication.gate()::outage);
         if (refusal.isPresent()) {
             audit.record(request, null, Errors.SASL_AUTHENTICATION_FAILED.exception());
         }

@@ -2,7 +2,7 @@ package io.walrus.node.adapter.tcp;
 
 import io.walrus.node.adapter.verb.NativeVerbs;
 import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.Rights;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.GroupCommand.GiveBack;
@@ -14,10 +14,10 @@ import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
- * Checks the rights of a batch's reads again if the tokens have changed since it started.
+ * Checks the rights of a batch's reads again if the rules or the login have changed since it
+ * started.
  *
  * <p>A read that has lost its right counts as abandoned, like one whose connection is closed, so it
  * stops waiting and takes no entry. Its reply is replaced just before it is written. Any thread may
@@ -26,14 +26,12 @@ import java.util.function.Supplier;
 final class DeliveryRights {
 
     private final AccessGate gate;
-    private final Supplier<AccessRules> rules;
-    private final AccessRules rulesAtStart;
+    private final Rights rightsAtStart;
     private final NativeVerbs verbs;
 
-    DeliveryRights(AccessGate gate, Supplier<AccessRules> rules, NativeVerbs verbs) {
+    DeliveryRights(AccessGate gate, NativeVerbs verbs) {
         this.gate = gate;
-        this.rules = rules;
-        this.rulesAtStart = rules.get();
+        this.rightsAtStart = gate.rights();
         this.verbs = verbs;
     }
 
@@ -41,14 +39,16 @@ final class DeliveryRights {
         return refusal(command).isEmpty();
     }
 
-    /** Returns the reply, or the refusal that takes its place. */
+    /** Returns what the client may see of the reply, or the refusal that takes its place. */
     Reply checked(Request request, Reply reply) {
         if (!(request instanceof Command command)) {
             return reply;
         }
         Optional<Reply> refusal = refusal(command);
         if (refusal.isEmpty() || reply instanceof Reply.Err) {
-            return reply;
+            return reply instanceof Reply.Json json
+                    ? Listings.visiblePart(gate, command.verb(), json)
+                    : reply;
         }
         if (command.unpinned() instanceof GroupCommand take
                 && isTake(command.verb())
@@ -62,12 +62,11 @@ final class DeliveryRights {
         return hasConsumed ? reply : refusal.get();
     }
 
-    // Each reload creates new rules, and comparing their contents would slow every read.
-    @SuppressWarnings("ReferenceEquality")
     private Optional<Reply> refusal(Command command) {
-        return rules.get() == rulesAtStart || !isRead(command.verb())
+        return !isRead(command.verb())
+                        || (gate.rights().equals(rightsAtStart) && gate.outage().isEmpty())
                 ? Optional.empty()
-                : gate.refusal(command.unpinned());
+                : gate.refusal(command);
     }
 
     /** If this fails, the entries are redelivered when their hold expires. */

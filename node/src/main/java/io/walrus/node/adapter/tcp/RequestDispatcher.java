@@ -137,7 +137,7 @@ final class RequestDispatcher {
         starting = Thread.currentThread();
         try {
             if (!isPeer && batch.group != Verb.Group.APPEND) {
-                batch.checkWith(new DeliveryRights(gate, services.access()::rules, verbs));
+                batch.checkWith(new DeliveryRights(gate, verbs));
             }
             if (isAllowed(batch)) {
                 begin(batch, batch.requests, audited, afterwards);
@@ -198,7 +198,7 @@ final class RequestDispatcher {
                         new Reply.Err(
                                 ErrorCode.FORBIDDEN,
                                 "only nodes of the cluster may send " + command.verb()))
-                : gate.refusal(command.unpinned());
+                : gate.refusal(command);
     }
 
     /** Reading does no harm, and helps to find out what happened. PAUSE stores nothing. */
@@ -289,11 +289,15 @@ final class RequestDispatcher {
             return;
         }
         var command = (Command) request;
+        if (LimitedPartitions.appliesTo(gate, command)) {
+            replyWith(LimitedPartitions.answer(gate, command, plane), answer);
+            return;
+        }
         switch (command.verb()) {
             case STATE -> state(((Command.State) command).topic(), answer);
             case METRICS -> report(reports::metrics, answer);
             case HEALTH ->
-                    reports.health(isPeer, gate.visible())
+                    reports.health(isPeer, gate.visible(), gate.isConfined())
                             .whenComplete(
                                     (json, failure) ->
                                             answer.accept(

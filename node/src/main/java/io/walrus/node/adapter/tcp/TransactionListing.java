@@ -1,7 +1,7 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Context;
-import io.walrus.metadata.Acl.Operation;
+import io.walrus.node.observe.page.ClientScope;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.TransactionPages;
 import io.walrus.node.plane.ReplyCodec;
@@ -16,29 +16,12 @@ import java.util.concurrent.Executors;
 
 /** Answers TXLIST and TXSHOW with the console's report, which is built on worker threads. */
 final class TransactionListing {
-    private record TokenScope(AccessGate gate) implements ClusterQuery.Scope {
-        @Override
-        public boolean seesAll() {
-            return gate.maySeeAll();
-        }
-
-        @Override
-        public boolean sees(String topic) {
-            return gate.mayOnTopic(Operation.READ, topic);
-        }
-
-        @Override
-        public boolean owns(String transactionalId) {
-            return gate.mayUseTransactionalId(transactionalId);
-        }
-    }
-
     private TransactionListing() {}
 
     static CompletionStage<Reply> answer(
             Command command, ClusterQuery.Factory queries, AccessGate gate, Context context) {
         Executor worker = task -> context.executeBlocking(Executors.callable(task), false);
-        ClusterQuery query = queries.start(worker, new TokenScope(gate));
+        ClusterQuery query = queries.start(worker, new ClientScope(gate));
         var pages = new TransactionPages(query);
         CompletionStage<TransactionList> report =
                 command instanceof TransactionCommand.Show show ? pages.show(show) : pages.oldest();

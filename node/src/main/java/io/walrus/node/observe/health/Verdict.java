@@ -141,6 +141,19 @@ public record Verdict(
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
+    /** Omits the nodes' notes and the details of limits, which may name any topic or group. */
+    public Verdict withoutLimitDetails() {
+        List<HealthReason> general =
+                reasons.stream()
+                        .map(
+                                one ->
+                                        one.code() == HealthCode.LIMIT_REACHED
+                                                ? HealthReason.of(one.code(), one.node())
+                                                : one)
+                        .toList();
+        return new Verdict(node, general, partlyChecked, upgrade, List.of());
+    }
+
     public HealthStatus status() {
         return reasons.isEmpty() ? HealthStatus.HEALTHY : reasons.get(0).code().status();
     }

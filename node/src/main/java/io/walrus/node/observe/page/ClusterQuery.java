@@ -54,6 +54,21 @@ public final class ClusterQuery {
         /** Whether a topic's name, counts and readers may be shown. */
         boolean sees(String topic);
 
+        /**
+         * Whether a worker group, a named cursor or a Kafka group of a visible topic may be shown.
+         */
+        default boolean seesGroup(String name) {
+            return seesAll();
+        }
+
+        /**
+         * Whether a transaction in a visible topic may be shown, even if another client chose its
+         * id.
+         */
+        default boolean seesOtherIds() {
+            return seesAll();
+        }
+
         /** Whether the transactions of an id may be shown, whichever topics they change. */
         default boolean owns(String transactionalId) {
             return false;
@@ -126,6 +141,14 @@ public final class ClusterQuery {
 
     boolean owns(String transactionalId) {
         return seesAll || scope.owns(transactionalId);
+    }
+
+    boolean seesOtherIds() {
+        return scope.seesOtherIds();
+    }
+
+    boolean isGroupVisible(String name) {
+        return seesAll || scope.seesGroup(name);
     }
 
     /** Returns whether the page may mention a topic. */

@@ -101,6 +101,7 @@ public final class GroupPages {
                                 byId.getOrDefault(partition.id(), List.of()).stream()
                                         .map(own -> new Group(partition.topicName(), own.group())))
                 .distinct()
+                .filter(group -> query.isGroupVisible(group.name()))
                 .sorted(Comparator.comparing(Group::topic).thenComparing(Group::name))
                 .toList();
     }
@@ -110,7 +111,7 @@ public final class GroupPages {
             TopicMetadata topic, String name, Listing listing) {
         var group = new Group(topic.name(), name);
         List<TopicMetadata> partitions = partitionsOf(group);
-        if (partitions.isEmpty()) {
+        if (partitions.isEmpty() || !query.isGroupVisible(name)) {
             return Optional.empty();
         }
         return Optional.of(

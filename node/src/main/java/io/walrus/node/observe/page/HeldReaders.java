@@ -88,9 +88,9 @@ final class HeldReaders {
         StoredTopic stored = StoredTopic.of(partition);
         String what = "the readers of " + ClientTopics.nameOf(partition);
         var found = new ArrayList<CompletionStage<List<Reader>>>();
-        partition
-                .namedCursors()
-                .forEach((name, place) -> found.add(cursor(partition, name, place)));
+        partition.namedCursors().entrySet().stream()
+                .filter(one -> query.isGroupVisible(one.getKey()))
+                .forEach(one -> found.add(cursor(partition, one.getKey(), one.getValue())));
         found.add(
                 query.fetch(partition, what, plane -> plane.sharedCursor(stored))
                         .thenApply(place -> place.filter(ReaderLags::isUsed))
@@ -115,6 +115,9 @@ final class HeldReaders {
     }
 
     private CompletionStage<List<Reader>> group(TopicMetadata partition, String name) {
+        if (!query.isGroupVisible(name)) {
+            return CompletableFuture.completedStage(List.of());
+        }
         TopicMetadata store =
                 query.view().topic(new GroupTopic(partition.id(), name).name()).orElse(partition);
         return query.fetch(
@@ -164,7 +167,7 @@ final class HeldReaders {
                         query.worker());
     }
 
-    private static List<Reader> subscribers(
+    private List<Reader> subscribers(
             TopicMetadata partition, Optional<KafkaGroupList> groups, Map<String, Long> commits) {
         var offsets = new TreeMap<>(commits);
         for (KafkaGroupStatus one : groups.map(KafkaGroupList::groups).orElse(List.of())) {
@@ -173,6 +176,7 @@ final class HeldReaders {
             }
         }
         return offsets.entrySet().stream()
+                .filter(one -> query.isGroupVisible(one.getKey()))
                 .map(one -> new Reader("kafka_group", one.getKey(), one.getValue()))
                 .toList();
     }

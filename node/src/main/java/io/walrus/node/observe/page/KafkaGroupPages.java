@@ -247,7 +247,10 @@ public final class KafkaGroupPages {
                                     store.lastSegment().leaderNode(),
                                     query.seesAll() ? "%,d ".formatted(omitted) : ""));
         }
-        return list.groups().stream().map(status -> new Group(status, store)).toList();
+        return list.groups().stream()
+                .map(status -> new Group(status, store))
+                .filter(group -> query.isGroupVisible(group.name()))
+                .toList();
     }
 
     private CompletionStage<Summary> summary(Subscription one, int max) {

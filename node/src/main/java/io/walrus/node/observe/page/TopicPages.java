@@ -158,7 +158,9 @@ public final class TopicPages {
                                 new Summary(
                                         report,
                                         settings,
-                                        GroupTopic.namesIn(view, topic.id()).count(),
+                                        GroupTopic.namesIn(view, topic.id())
+                                                .filter(query::isGroupVisible)
+                                                .count(),
                                         kafkaGroups.getOrDefault(topic.name(), 0L),
                                         view.retentionOf(topic).word(),
                                         view.replicasOf(topic),
@@ -309,6 +311,7 @@ public final class TopicPages {
                             (name, place) ->
                                     all.add(new Cursor(partition, name, Optional.of(place))));
         }
+        all.removeIf(cursor -> !query.isGroupVisible(cursor.name()));
         shared.forEach(one -> all.add(new Cursor(one, ReaderLags.SHARED, Optional.empty())));
         return listing.fetch(
                 query,

@@ -124,7 +124,7 @@ public final class TransactionPages {
 
     /** Lists shorten anonymous ids, and the short form does not reveal the coordinator. */
     private CompletionStage<List<TransactionReport>> withId(String id) {
-        if (!id.startsWith("_") || !id.endsWith("...")) {
+        if (!isShortened(id)) {
             return ask(CoordinatorTopic.indexOf(id), it -> it.describe(id));
         }
         return all().thenApply(
@@ -152,8 +152,14 @@ public final class TransactionPages {
     }
 
     private boolean isVisible(TransactionReport one) {
-        return query.owns(one.producer().id())
-                || partsOf(one).anyMatch(part -> part.partition() != null);
+        String id = one.producer().id();
+        return query.owns(id)
+                || ((isShortened(id) || query.seesOtherIds())
+                        && partsOf(one).anyMatch(part -> part.partition() != null));
+    }
+
+    private static boolean isShortened(String id) {
+        return id.startsWith("_") && id.endsWith("...");
     }
 
     private CompletionStage<Transaction> withReaders(TransactionReport one, int participantsMax) {
@@ -199,7 +205,8 @@ public final class TransactionPages {
                 .filter(
                         part ->
                                 part.partition() == null
-                                        || query.isVisible(part.partition().topicName()));
+                                        || query.isVisible(part.partition().topicName()))
+                .filter(part -> part.name().isEmpty() || query.isGroupVisible(part.name()));
     }
 
     private Optional<Part> partOf(Participant participant) {

@@ -138,11 +138,15 @@ public final class NodeReports {
      * The reply to HEALTH: the verdict for a client, and this node's condition for another node.
      *
      * @param visible whether the client may know of a topic
+     * @param isConfined whether to omit the texts that may name any topic or group
      */
-    public CompletionStage<String> health(boolean isPeer, Predicate<String> visible) {
+    public CompletionStage<String> health(
+            boolean isPeer, Predicate<String> visible, boolean isConfined) {
         return isPeer
                 ? status.condition().thenApply(NodeCondition::toJson)
-                : status.verdict().thenApply(verdict -> withCounts(verdict, visible));
+                : status.verdict()
+                        .thenApply(verdict -> isConfined ? verdict.withoutLimitDetails() : verdict)
+                        .thenApply(verdict -> withCounts(verdict, visible));
     }
 
     private String withCounts(Verdict verdict, Predicate<String> visible) {

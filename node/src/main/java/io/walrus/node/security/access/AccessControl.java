@@ -1,15 +1,24 @@
 package io.walrus.node.security.access;
 
 import io.walrus.metadata.AccessPolicy;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** A node's current rules, and the source of each connection's gate. Any thread may call. */
 public final class AccessControl {
+    /** How long a node without a lease honours the policy, which may have changed meanwhile. */
+    private static final long UNCONFIRMED_SECONDS_MAX = 60;
+
     private final Supplier<Tokens> tokens;
     private volatile Supplier<PeerSecurity> peers = () -> PeerSecurity.PROTECTED;
     private final Supplier<AccessPolicy> policy;
     private final AuditLog audit = new AuditLog();
     private volatile AccessRules rules = new AccessRules(Tokens.open(), AccessPolicy.NONE);
+
+    private volatile boolean isLoaded = true;
+    private volatile LongSupplier unconfirmedNanos = () -> 0;
 
     /** The suppliers return the same object for as long as its content is unchanged. */
     public AccessControl(Supplier<Tokens> tokens, Supplier<AccessPolicy> policy) {
@@ -26,6 +35,37 @@ public final class AccessControl {
     public AccessRules rules() {
         AccessRules known = rules;
         return known.consistsOf(tokens.get(), policy.get()) ? known : refresh();
+    }
+
+    /** Admits only tokens until {@link #policyLoaded}, since an unread policy looks like none. */
+    public void awaitPolicy() {
+        isLoaded = false;
+    }
+
+    /**
+     * Notes that the node's view is current.
+     *
+     * @param leaselessNanos the time since the node's lease expired, which is negative while it
+     *     lasts
+     */
+    public void policyLoaded(LongSupplier leaselessNanos) {
+        unconfirmedNanos = leaselessNanos;
+        isLoaded = true;
+    }
+
+    /** Returns why the policy cannot be relied on now. */
+    Optional<String> outage() {
+        if (!isLoaded) {
+            return Optional.of(
+                    "this node is starting, and has not loaded the cluster's users and ACLs yet; try again, or see /health/ready for what it is waiting for");
+        }
+        return rules().hasPolicy()
+                        && unconfirmedNanos.getAsLong()
+                                > TimeUnit.SECONDS.toNanos(UNCONFIRMED_SECONDS_MAX)
+                ? Optional.of(
+                        "this node has had no lease for more than %d seconds, so its users and ACLs may be outdated; try another node, or use a token from its tokens file"
+                                .formatted(UNCONFIRMED_SECONDS_MAX))
+                : Optional.empty();
     }
 
     /** The lock keeps an older version from replacing a newer one. */

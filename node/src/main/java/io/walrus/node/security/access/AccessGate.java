@@ -3,12 +3,14 @@ package io.walrus.node.security.access;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
+import io.walrus.metadata.TopicKind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,17 +82,45 @@ public final class AccessGate {
 
     /** Returns the refusal of a native request, or empty if it is allowed. */
     public Optional<Reply> refusal(Command command) {
-        return VerbRights.refusal(this, command);
+        return VerbRights.refusal(this, command.unpinned());
+    }
+
+    /** Returns why a user may not do something, such as "move a group", or empty if it may. */
+    public Optional<String> refusal(String action, List<Need> needs) {
+        return Optional.ofNullable(Need.firstMissing(rights(), needs))
+                .map(missing -> explain(action, missing));
+    }
+
+    /** Describes the refusal of an action to a user who lacks a right. */
+    String explain(String action, Need missing) {
+        return "the user '%s' is not allowed to %s, which requires %s; 'walrus acl check' shows which rule decides"
+                .formatted(login.identity().user(), action, missing);
+    }
+
+    /**
+     * Returns why the node cannot decide this client's requests now. An adapter must ask this
+     * first, and answer in a way that makes the client retry.
+     */
+    public Optional<String> outage() {
+        Optional<String> outage = control.outage();
+        return outage.isPresent() && isToken() ? Optional.empty() : outage;
     }
 
     public boolean may(Operation operation, Resource resource, String name) {
         return rights().decide(operation, resource, name).isAllowed();
     }
 
-    /** Takes the name of a topic or of one of its partitions. */
+    /**
+     * Takes the name of a topic or of one of its partitions. A user needs further rights for an
+     * internal topic.
+     */
     public boolean mayOnTopic(Operation operation, String name) {
-        int at = name.indexOf('@');
-        return may(operation, Resource.TOPIC, at < 0 ? name : name.substring(0, at));
+        Need need = Need.onTopic(operation, name);
+        String topic = Objects.requireNonNull(need.name());
+        return may(operation, Resource.TOPIC, topic)
+                && (!TopicKind.of(topic).isInternal()
+                        || isToken()
+                        || need.missingIn(rights()) == null);
     }
 
     public boolean mayOnCluster(Operation operation) {
@@ -99,9 +129,19 @@ public final class AccessGate {
 
     /** Returns whether the connection may use a transactional id, and thereby fence its holder. */
     public boolean mayUseTransactionalId(String id) {
-        return TransactionalProducer.isAnonymous(id)
-                ? isIntroduced()
-                : may(Operation.WRITE, Resource.TRANSACTIONAL_ID, id);
+        if (may(Operation.WRITE, Resource.TRANSACTIONAL_ID, id)) {
+            return true;
+        }
+        return TransactionalProducer.isAnonymous(id) && (isToken() || mayUseRandomId(id));
+    }
+
+    /**
+     * A random id fences nobody, so it needs no rule of its own from a user who has a use for it.
+     */
+    private boolean mayUseRandomId(String id) {
+        Rights rights = rights();
+        return !new Need(Operation.WRITE, Resource.TRANSACTIONAL_ID, id).isDeniedBy(rights)
+                && (rights.mayAny(Operation.WRITE, Resource.TOPIC) || mayReadSomeTopic());
     }
 
     public boolean mayReadSomeTopic() {
@@ -113,9 +153,12 @@ public final class AccessGate {
         Rights rights = rights();
         return isToken()
                 ? mayAdministerAll() || rights.mayAll(Operation.READ, Resource.TOPIC)
-                : mayOnCluster(Operation.DESCRIBE)
-                        && Stream.of(Resource.TOPIC, Resource.GROUP, Resource.TRANSACTIONAL_ID)
-                                .allMatch(resource -> rights.mayAll(Operation.DESCRIBE, resource));
+                : Need.firstMissing(rights, Need.OVERVIEW) == null;
+    }
+
+    /** Returns whether the reports that any token may read must omit the affairs of other teams. */
+    public boolean isConfined() {
+        return !isToken() && !maySeeAll();
     }
 
     /** Returns whether the connection may manage the cluster's nodes, users and ACLs. */
@@ -123,9 +166,15 @@ public final class AccessGate {
         return mayOnCluster(Operation.ALTER);
     }
 
-    /** Returns a test for the topics that the connection may know of. */
+    /**
+     * Returns a test for the topics that the connection may know of, in which {@code *} stands for
+     * all.
+     */
     public Predicate<String> visible() {
-        return topic -> mayOnTopic(Operation.DESCRIBE, topic);
+        return topic ->
+                topic.equals(Acl.WILDCARD)
+                        ? rights().mayAll(Operation.DESCRIBE, Resource.TOPIC)
+                        : mayOnTopic(Operation.DESCRIBE, topic);
     }
 
     /** Returns the name of the connection's user or token, or an empty string if it has none. */

@@ -49,6 +49,11 @@ public final class AccessRules {
         return tokens.wantsToken() || policy.isEnforced();
     }
 
+    /** Returns whether the metadata has anything that could admit or refuse a client. */
+    boolean hasPolicy() {
+        return policy.isEnforced() || !policy.acls().isEmpty() || !policy.users().isEmpty();
+    }
+
     /** Returns whether a client that has not logged in is admitted. */
     public boolean admitsAnonymous(Origin origin) {
         return origin.methods().contains(LoginMethod.ANONYMOUS)

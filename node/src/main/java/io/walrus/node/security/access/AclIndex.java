@@ -50,6 +50,16 @@ final class AclIndex {
 
     private record Key(String principal, Resource resource, Permission permission) {}
 
+    private record Remembered(
+            Operation operation, Resource resource, String name, Rights.Decision decision) {}
+
+    /**
+     * The number of decisions that are remembered for each client, which must be a power of two.
+     */
+    private static final int REMEMBERED_MAX = 64;
+
+    private static final int REMEMBERED_LENGTH_MAX = 255;
+
     private static final Patterns NO_PATTERNS = new Patterns();
 
     private final Map<Key, Patterns> byKey = new HashMap<>();
@@ -78,6 +88,11 @@ final class AclIndex {
         private final String host;
         private final boolean usesUnguarded;
 
+        /**
+         * Threads may race, because the elements are immutable and a lost one is computed again.
+         */
+        private final @Nullable Remembered[] recent = new Remembered[REMEMBERED_MAX];
+
         Indexed(String principal, String host, boolean usesUnguarded) {
             this.principal = principal;
             this.host = host;
@@ -86,6 +101,24 @@ final class AclIndex {
 
         @Override
         public Decision decide(Operation operation, Resource resource, String name) {
+            int slot =
+                    (name.hashCode() + operation.hashCode() + resource.hashCode())
+                            & (REMEMBERED_MAX - 1);
+            Remembered known = recent[slot];
+            if (known != null
+                    && known.operation == operation
+                    && known.resource == resource
+                    && known.name.equals(name)) {
+                return known.decision;
+            }
+            Decision decision = lookUp(operation, resource, name);
+            if (name.length() <= REMEMBERED_LENGTH_MAX) {
+                recent[slot] = new Remembered(operation, resource, name, decision);
+            }
+            return decision;
+        }
+
+        private Decision lookUp(Operation operation, Resource resource, String name) {
             Predicate<Acl> applies = applying(operation);
             Acl denial = find(Permission.DENY, resource, name, applies);
             if (denial != null) {
@@ -103,7 +136,8 @@ final class AclIndex {
         public boolean mayAll(Operation operation, Resource resource) {
             Predicate<Acl> applies = applying(operation);
             return rules(Permission.DENY, resource).noneMatch(applies)
-                    && (find(Permission.ALLOW, resource, "", applies) != null
+                    && (find(Permission.ALLOW, resource, "", applies.and(acl -> !isSingle(acl)))
+                                    != null
                             || (usesUnguarded && guarding(resource).all.isEmpty()));
         }
 

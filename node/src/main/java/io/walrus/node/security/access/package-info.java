@@ -1,13 +1,16 @@
 /**
- * Access control: which token may do what on which topic.
+ * Decides who a client is and what it may do, for the native protocol, the Kafka port and the
+ * console.
  *
- * <p>{@link io.walrus.node.security.access.AccessGate} checks the requests of one connection,
- * {@link io.walrus.node.security.access.AccessRules} is the content of a tokens file as an
- * immutable value, {@link io.walrus.node.security.access.NewToken} generates a token, and {@link
- * io.walrus.node.security.access.ScramUser} gives its rights to a user name and password. Any
- * thread; no files, no clock. Tokens are compared by their hash, and are neither kept nor logged.
- * Requests that another node forwards are not checked again: the node that received them from the
- * client has done so.
+ * <p>A node has one {@link io.walrus.node.security.access.AccessControl}, which holds the current
+ * {@link io.walrus.node.security.access.AccessRules}: the node's tokens file, and the cluster's
+ * users and ACLs. It gives each connection an {@link io.walrus.node.security.access.AccessGate},
+ * whose {@link io.walrus.node.security.access.Login} establishes the identity. Every decision is a
+ * lookup in that identity's {@link io.walrus.node.security.access.Rights}. Each entry of the tokens
+ * file compiles to ACLs of its own, and the cluster's ACLs never apply to it.
+ *
+ * <p>Requests that another node forwards are not checked again, because the node that received them
+ * from the client has done so. Tokens and passwords are never logged.
  *
  * <p>This package is internal and can change in any release.
  */

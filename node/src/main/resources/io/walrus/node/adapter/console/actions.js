@@ -38,13 +38,13 @@ export const redriveAction = (topic, group) => ({
 });
 
 /** A button for each action. If the viewer may not take one, its button is disabled and a note gives the reason. */
-export function actionBar(topic, actions, onChanged) {
+export function actionBar(subject, actions, onChanged) {
   let isStopped = false;
   const changed = () => { if (!isStopped) onChanged(); };
   const buttons = actions.map(action => el('button', {type: 'button', id: action.name, disabled: true, 'aria-haspopup': 'dialog', 'aria-describedby': 'action-note',
     onclick: () => openDialog(action, changed)}, `${action.label}…`));
   const note = el('p', {id: 'action-note', className: 'note'});
-  const poller = new Poller(() => api('cluster/actions', {topic}), ({refusals}) => {
+  const poller = new Poller(() => api('cluster/actions', subject), ({refusals}) => {
     for (const button of buttons) button.disabled = button.id in refusals;
     fill(note, [...new Set(actions.map(action => refusals[action.name]))].filter(Boolean).map(sentence).join(' '));
   }, () => {}, REFRESH_MILLIS);

@@ -58,7 +58,7 @@ export function groupPage(topic, group) {
     none: empty('This group has no partitions.'),
     columns: [column('Partition', row => partitionLink(row)), ...COUNTS, column('Workers', workers), column('Position', position), coordinator],
     onAnswer: answer => fill(summary, groupSummary(answer.summary))});
-  const actions = actionBar(topic, [moveAction(topic, group), redriveAction(topic, group)], () => list.update());
+  const actions = actionBar({topic, group}, [moveAction(topic, group), redriveAction(topic, group)], () => list.update());
   return pageWith([heading('Groups', '/groups', group), actions.element, summary], list, actions);
 }
 

@@ -3,6 +3,10 @@ import {byId, el, fill, warning} from './look.js';
 import {api, savedToken, signOut} from './router.js';
 
 const RETRY_MILLIS = 2000;
+const PASSWORD_PREFIX = 'basic:';
+
+/** A password travels as a bearer token too, because actions refuse basic authentication. */
+const passwordToken = (user, password) => PASSWORD_PREFIX + btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
 
 /** Resolves to what the viewer may see, once the node has accepted a token or needs none. */
 export async function signIn() {
@@ -19,17 +23,19 @@ export async function signIn() {
 
 function askForToken() {
   const say = text => fill(byId('sign-in-problem'), text && warning(text));
-  say(savedToken.get() && 'You were signed out, because this node no longer accepts your token.');
+  const kind = savedToken.get()?.startsWith(PASSWORD_PREFIX) ? 'login' : 'token';
+  say(savedToken.get() && `You were signed out, because this node no longer accepts your ${kind}.`);
   savedToken.clear();
   document.body.classList.add('signed-out');
   byId('sign-in').hidden = false;
   byId('plain-http').hidden = isSecureContext;
-  byId('token').focus();
+  byId('user').focus();
   return new Promise(resolve => byId('sign-in').addEventListener('submit', async event => {
     event.preventDefault();
-    const token = byId('token').value.trim();
+    const user = byId('user').value.trim();
+    const token = user ? passwordToken(user, byId('token').value) : byId('token').value.trim();
     if (!/^[ -~]+$/.test(token)) {
-      say('This is not a token. Paste the line that "walrus token" printed.');
+      say('This is not a token. Enter your user name too, or paste the line that "walrus token" printed.');
       return;
     }
     savedToken.set(token);
@@ -37,7 +43,9 @@ function askForToken() {
       resolve(await api('session'));
     } catch (error) {
       savedToken.clear();
-      say(error.status === 401 ? 'This node does not know that token, or the token may not read any topic.' : error.message);
+      const refusal = user ? 'The user name or the password is wrong, or no ACL allows this user to describe a topic.'
+        : 'This node does not know that token, or the token may not read any topic.';
+      say(error.status === 401 ? refusal : error.message);
     }
   }));
 }

@@ -75,7 +75,7 @@ export function topicPage(name) {
   let topic = null;
   let tab = null;
   let view = null;
-  const actions = actionBar(name, [appendAction(name)], () => { poller.restart(); view?.update(); });
+  const actions = actionBar({topic: name}, [appendAction(name)], () => { poller.restart(); view?.update(); });
 
   const poller = new Poller(() => api('cluster/topic', {topic: name}), answer => {
     topic = answer;

@@ -10,7 +10,7 @@ import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.RecordPage;
 import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.NewToken;
-import io.walrus.node.security.access.Origin;
+import io.walrus.node.security.access.RequestLogins;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.MemoryBudget;
 import java.lang.reflect.Proxy;
@@ -35,7 +35,8 @@ final class BrowseTest {
         var browse = new Browse(answering(ClusterQuery.Source.class, () -> plane));
         var viewer =
                 new Viewer(
-                        AccessControl.of(() -> rules).newGate(Origin.of("127.0.0.1")),
+                        new RequestLogins(AccessControl.of(() -> rules))
+                                .gateOf("127.0.0.1", "", token.token()),
                         "Bearer " + token.token(),
                         true,
                         null);

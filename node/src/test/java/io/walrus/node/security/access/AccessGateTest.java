@@ -1,0 +1,200 @@
+package io.walrus.node.security.access;
+
+import static io.walrus.metadata.Acl.Operation.ALL;
+import static io.walrus.metadata.Acl.Operation.READ;
+import static io.walrus.metadata.Acl.Operation.WRITE;
+import static io.walrus.metadata.Acl.Resource.GROUP;
+import static io.walrus.metadata.Acl.Resource.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.AccessPolicy;
+import io.walrus.metadata.Acl;
+import io.walrus.metadata.Acl.Operation;
+import io.walrus.metadata.Acl.Resource;
+import io.walrus.metadata.ChangeAccess;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandParser;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The decisions for a user of the cluster. */
+final class AccessGateTest {
+    private static final NewToken TOKEN = NewToken.of("reader", List.of("*"), List.of(), List.of());
+    private static final ScramVerifier VERIFIER =
+            ScramVerifier.of(ScramVerifier.Mechanism.SHA_256, "secret");
+    private static final String OPERATOR =
+            "ALTER:CLUSTER:kafka-cluster DESCRIBE:TOPIC:* DESCRIBE:GROUP:* DESCRIBE:TRANSACTIONAL_ID:*";
+
+    private Tokens tokens = Tokens.parse("{\"tokens\": [" + TOKEN.entry() + "]}");
+    private AccessPolicy policy = AccessPolicy.NONE.with(password(VERIFIER));
+    private final AccessControl control = new AccessControl(() -> tokens, () -> policy);
+    private final RequestLogins logins = new RequestLogins(control);
+    private final AccessGate gate = logins.gateOf("127.0.0.1", "alice", "secret");
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+        PUT t@1 x | WRITE:TOPIC:t
+        REGISTER t | CREATE:TOPIC:t
+        REGISTER t | CREATE:CLUSTER:kafka-cluster
+        TRIM t 1 | DELETE:TOPIC:t
+        FOR 3 0 DELETE t | DELETE:TOPIC:t
+        ROLL t | ALTER:TOPIC:t
+        KEEP t everything | ALTER_CONFIGS:TOPIC:t
+        EXCESS t everything | DESCRIBE_CONFIGS:TOPIC:t
+        PLACE t 0 | DESCRIBE:TOPIC:t
+        CURSOR t g | DESCRIBE:TOPIC:t DESCRIBE:GROUP:g
+        SEEK t g 1 1 1 0 | READ:TOPIC:t READ:GROUP:g
+        FOR 3 4 TAKER t g 1 9 9 0 | READ:TOPIC:t READ:GROUP:g
+        CURSDEL t g | READ:TOPIC:t DELETE:GROUP:g
+        GROUPKEY t@1 g 1 0 5 t.g.dead | READ:TOPIC:t READ:GROUP:g
+        GROUPSET t g 1 0 5 d | READ:TOPIC:t READ:GROUP:g WRITE:TOPIC:d CREATE:TOPIC:d
+        PREVIEW t GROUPMOV g 1 0 | READ:TOPIC:t READ:GROUP:g
+        PREVIEW t FACTOR 1 | DESCRIBE:TOPIC:t ALTER_CONFIGS:CLUSTER:kafka-cluster
+        KOFFSETS t {"action":"MOVE","topic_id":1,"group":"g","offsets":[]} | READ:TOPIC:t READ:GROUP:g
+        KOFFSETS t {"action":"DELETE","topic_id":1,"group":"g","offsets":[]} | READ:TOPIC:t DELETE:GROUP:g
+        TXCURSOR t g 1 0 id 1 0 | READ:TOPIC:t READ:GROUP:g WRITE:TRANSACTIONAL_ID:id
+        DRAIN | ALTER:CLUSTER:kafka-cluster
+        CATALOG 0 | OPERATOR
+        DUMP t 1 0 9 | OPERATOR READ:TOPIC:t
+        ASIDEGET t 1 0 0 | OPERATOR READ:TOPIC:t
+        GIVEUP t 1 | OPERATOR DELETE:TOPIC:t
+        READ __group.7.g 1 0 9 | OPERATOR READ:TOPIC:_*
+        """)
+    void verbNeedsExactlyTheseRights(String request, String rights) {
+        List<Acl> needed = acls(rights.replace("OPERATOR", OPERATOR));
+        use(needed);
+        assertThat(answer(request)).isEmpty();
+        for (Acl missing : needed) {
+            use(needed.stream().filter(acl -> !acl.equals(missing)).toList());
+            assertThat(answer(request))
+                    .as("without %s", missing)
+                    .contains("FORBIDDEN", "walrus acl check");
+        }
+    }
+
+    @Test
+    void denialOutranksEveryGrantAndEndsTheShortcuts() {
+        use(
+                acls(
+                        "ALL:TOPIC:* ALL:TOPIC:pay.g.dead ALL:GROUP:* ALL:TRANSACTIONAL_ID:* ALL:CLUSTER:kafka-cluster"));
+        List<String> requests =
+                List.of(
+                        "GET pay.g.dead",
+                        "GROUPSET pay g 1 0 5 pay.g.dead",
+                        "CATALOG 0",
+                        "RESTORE {}",
+                        "GIVEUP * 1",
+                        "STATE __group.7.g");
+        assertThat(requests).allMatch(request -> answer(request).isEmpty());
+
+        policy =
+                policy.with(
+                        ChangeAccess.ofAcls(
+                                List.of(Acl.allow("*", ALL, TOPIC, "pay.*").denied()), List.of()));
+
+        assertThat(requests).allMatch(request -> answer(request).startsWith("FORBIDDEN"));
+        assertThat(answer("GET pay.g.dead")).contains("'alice'", "'read' on topic 'pay.g.dead'");
+        assertThat(gate.visible()).accepts("pay").rejects("*");
+    }
+
+    @Test
+    void rememberedDecisionsAreNotConfused() {
+        use(acls("READ:TOPIC:1* WRITE:GROUP:2*"));
+        for (int i = 0; i < 2_000; i++) {
+            String name = Integer.toString(i / 2);
+            assertThat(gate.may(READ, TOPIC, name)).isEqualTo(name.startsWith("1"));
+            assertThat(gate.may(WRITE, GROUP, name)).isEqualTo(name.startsWith("2"));
+        }
+    }
+
+    @Test
+    void ruleForTheEmptyNameIsNotAWildcard() {
+        use(List.of(Acl.allow("alice", READ, GROUP, "")));
+        assertThat(gate.rights().mayAll(READ, GROUP)).isFalse();
+    }
+
+    @Test
+    void nodeWithoutALeaseHonoursThePolicyForAMinute() {
+        use(acls("READ:TOPIC:t"));
+        control.policyLoaded(() -> TimeUnit.SECONDS.toNanos(59));
+        assertThat(answer("GET t")).isEmpty();
+
+        control.policyLoaded(() -> TimeUnit.SECONDS.toNanos(61));
+        assertThat(answer("GET t")).startsWith("NO_LEADER");
+        assertThat(logins.gateOf("127.0.0.1", "any", TOKEN.token()).outage()).isEmpty();
+
+        tokens = Tokens.open();
+        policy = AccessPolicy.NONE;
+        assertThat(logins.gateOf("127.0.0.1", "", "").outage()).isEmpty();
+    }
+
+    @Test
+    void passwordIsCheckedOnceUntilItChanges() {
+        assertThat(logins.gateOf("127.0.0.1", "alice", "secret")).isSameAs(gate);
+        assertThat(logins.gateOf("127.0.0.2", "alice", "secret")).isNotSameAs(gate);
+        assertThat(logins.gateOf("127.0.0.1", "alice", "next").isIntroduced()).isFalse();
+
+        policy = policy.with(password(ScramVerifier.of(ScramVerifier.Mechanism.SHA_256, "next")));
+
+        assertThat(logins.gateOf("127.0.0.1", "alice", "secret").isIntroduced()).isFalse();
+        assertThat(logins.gateOf("127.0.0.1", "alice", "next").isIntroduced()).isTrue();
+    }
+
+    @Test
+    void manualListsEveryVerbThatNeedsARight() throws IOException {
+        String page = Files.readString(Path.of("docs/permissions.md"));
+        assertThat(Verb.values())
+                .filteredOn(
+                        verb ->
+                                verb.access() != Verb.Access.NODES
+                                        && verb.access() != Verb.Access.TOKEN)
+                .allMatch(verb -> page.contains("`" + verb + "`"));
+    }
+
+    private void use(List<Acl> acls) {
+        policy = policy.with(ChangeAccess.ofAcls(acls, List.copyOf(policy.acls())));
+    }
+
+    private String answer(String request) {
+        var command =
+                (Command) new CommandParser().parse(Buffer.buffer(request), 0, request.length());
+        return gate.refusal(command)
+                .map(Reply.Err.class::cast)
+                .map(err -> err.code() + " " + err.message())
+                .orElse("");
+    }
+
+    private static List<Acl> acls(String rights) {
+        return Stream.of(rights.split(" ", -1))
+                .map(right -> right.split(":", -1))
+                .map(
+                        parts ->
+                                Acl.allow(
+                                        "alice",
+                                        Operation.valueOf(parts[0]),
+                                        Resource.valueOf(parts[1]),
+                                        parts[2]))
+                .toList();
+    }
+
+    private static ChangeAccess password(ScramVerifier verifier) {
+        return ChangeAccess.ofCredentials(
+                List.of(
+                        new ChangeAccess.Credential(
+                                "alice", "SCRAM-SHA-256", Optional.of(verifier.text()))));
+    }
+}
