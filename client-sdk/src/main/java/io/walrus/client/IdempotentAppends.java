@@ -119,7 +119,7 @@ final class IdempotentAppends {
 
     private PendingAppend pending(Command.OnTopic plain, long bytes, long timeoutNanos) {
         return new PendingAppend(
-                plain, bytes, nanoClock.getAsLong() + timeoutNanos, Contexts.currentOr(eventLoop));
+                plain, bytes, nanoClock.getAsLong(), timeoutNanos, Contexts.currentOr(eventLoop));
     }
 
     private Future<Place> offer(TopicProducers producers, PendingAppend append) {

@@ -19,6 +19,13 @@ interface NodeConnection extends CommandTransport {
      */
     void closeIfSilent(long millis);
 
+    /**
+     * Returns whether a quota is known to delay it, and starts to find out. On its event loop only.
+     */
+    default boolean checkThrottled() {
+        return false;
+    }
+
     /** The size of the longest append that it would compress now, or 0. On its event loop only. */
     default int compressedBytesMax() {
         return 0;

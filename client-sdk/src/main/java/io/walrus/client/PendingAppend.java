@@ -21,6 +21,7 @@ final class PendingAppend {
 
     final List<Buffer> entries;
     final long bytes;
+    final long calledNanos;
     long deadlineNanos;
 
     /** Where the answer is given: the caller's context, or else that of the client. */
@@ -42,11 +43,17 @@ final class PendingAppend {
     private boolean isSettled;
     private boolean isResumed;
 
-    PendingAppend(Command.OnTopic plain, long bytes, long deadlineNanos, Context caller) {
+    PendingAppend(
+            Command.OnTopic plain,
+            long bytes,
+            long calledNanos,
+            long timeoutNanos,
+            Context caller) {
         this.plain = plain;
         this.entries = plain.entries();
         this.bytes = bytes;
-        this.deadlineNanos = deadlineNanos;
+        this.calledNanos = calledNanos;
+        this.deadlineNanos = calledNanos + timeoutNanos;
         this.caller = caller;
         this.promise = Contexts.promise(caller);
     }

@@ -12,15 +12,22 @@ final class StallDetector {
 
     private final IdempotentAppends owner;
     private final BooleanSupplier isAnswerDue;
+    private final BooleanSupplier isThrottled;
     private final Runnable onStall;
     private long answers;
     private long answersBefore;
     private boolean isWatching;
 
     /**
+     * @param isThrottled asked each second; a pause that a quota causes is not a stall
      * @param onStall called for each second without an answer
      */
-    StallDetector(IdempotentAppends owner, BooleanSupplier isAnswerDue, Runnable onStall) {
+    StallDetector(
+            IdempotentAppends owner,
+            BooleanSupplier isAnswerDue,
+            BooleanSupplier isThrottled,
+            Runnable onStall) {
+        this.isThrottled = isThrottled;
         this.owner = owner;
         this.isAnswerDue = isAnswerDue;
         this.onStall = onStall;
@@ -42,7 +49,7 @@ final class StallDetector {
     private void check() {
         isWatching = false;
         if (isAnswerDue.getAsBoolean()) {
-            boolean isStalled = answers == answersBefore;
+            boolean isStalled = !isThrottled.getAsBoolean() && answers == answersBefore;
             watch();
             if (isStalled) {
                 onStall.run();

@@ -1,9 +1,11 @@
 package io.walrus.client;
 
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
@@ -20,11 +22,13 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
@@ -50,7 +54,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     private final boolean isForLongPolls;
     private final List<SocketAddress> addresses;
     private final HostLookups hosts;
-    private final LongSupplier nanoClock;
+    private final TimeoutClock nanoClock;
+    private final ThrottleProbe probe;
+    private final BypassConnections bypass;
     private final ReconnectBackoff pause;
     private final AdmissionGate gate;
     private final ReplyDelivery delivery;
@@ -80,6 +86,13 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     private int failedRounds;
     private long heardNanos;
     private long lastDeadlineNanos;
+    private long probedNanos;
+
+    /** False for the connections of a probe and between nodes, which no quota delays. */
+    private boolean mayBeThrottled = true;
+
+    private boolean mayBypass = true;
+    private LongConsumer whenThrottled = nanos -> {};
 
     static TcpTransport create(Vertx vertx, Context eventLoop, WalrusClientOptions options) {
         return new TcpTransport(
@@ -110,7 +123,17 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         this.netOwner = Contexts.detached(context);
         this.options = options;
         this.addresses = options.socketAddresses();
-        this.nanoClock = nanoClock;
+        this.nanoClock = new TimeoutClock(nanoClock);
+        this.probedNanos = nanoClock.getAsLong();
+        this.probe =
+                new ThrottleProbe(
+                        context,
+                        this::connectProbe,
+                        () -> mayBeThrottled && session != null && firstDue() != null,
+                        this::onThrottled);
+        this.bypass =
+                new BypassConnections(
+                        !options.isStoredOnce(), () -> sibling(options.getAddresses()));
         this.pause =
                 new ReconnectBackoff(
                         options.getReconnectPauseMillisMin(),
@@ -238,6 +261,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                 turn -> {
                     takeTurn();
                     ending = true;
+                    bypass.close();
                     waiting.forEach(
                             request ->
                                     delivery.fail(
@@ -285,6 +309,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         }
         failedRounds = 0;
         heardNanos = nanoClock.getAsLong();
+        probe.onProgress();
         pump();
     }
 
@@ -297,6 +322,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     public void onLost(TcpSession from, String why, Throwable cause) {
         if (from == session) {
             session = null;
+            probe.stop();
+            probe.onProgress();
         }
         String whyThere = why + " (" + from.address() + ")";
         connectFailures.lost(from.address(), why);
@@ -339,8 +366,10 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
 
     private void takeInbox() {
         for (PendingRequest request = inbox.poll(); request != null; request = inbox.poll()) {
-            setDeadline(request);
-            waiting.add(request);
+            if (!tryBypass(request)) {
+                setDeadline(request);
+                waiting.add(request);
+            }
         }
     }
 
@@ -362,6 +391,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             return;
         }
         verticleEnd.cancel();
+        probe.stop();
+        bypass.close();
         TcpSession last = session;
         session = null;
         if (last != null) {
@@ -413,7 +444,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         if (ended.future().isComplete()) {
             return Future.failedFuture("the client is closed");
         }
-        ServerCheck check = options.getServerCheck();
+        ServerCheck check = options.getServerCheck() == null ? null : this::checkServer;
         Future<NetSocket> opened = net().connect(resolved);
         return check == null
                 ? opened
@@ -430,6 +461,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         fresh.start();
         connecting = false;
         heardNanos = nanoClock.getAsLong();
+        probedNanos = heardNanos;
         session = fresh;
         if (!options.getToken().isEmpty() && options.getServerCheck() == null) {
             authenticate(fresh);
@@ -550,17 +582,96 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         lastDeadlineNanos = request.deadlineNanos;
     }
 
+    /** Only another node is told the store. */
+    private Optional<String> checkServer(JsonObject hello) {
+        mayBeThrottled &= !hello.containsKey("store");
+        return options.getServerCheck().mismatch(hello);
+    }
+
+    /** Stops another clock together with its own. Call it before the first request. */
+    TcpTransport alsoStopping(TimeoutClock clock) {
+        whenThrottled = clock::stopFor;
+        return this;
+    }
+
+    @Override
+    public boolean checkThrottled() {
+        probedNanos = nanoClock.getAsLong();
+        probe.start();
+        return probe.isThrottled();
+    }
+
+    private TcpTransport connectProbe() {
+        TcpTransport connection = sibling(List.of(options.getAddresses().get(addressIndex)));
+        connection.mayBeThrottled = false;
+        return connection;
+    }
+
+    /** Returns a connection that starts at the same node, and neither logs nor counts anything. */
+    private TcpTransport sibling(List<String> to) {
+        var quiet =
+                new WalrusClientOptions(options)
+                        .setAddresses(to)
+                        .setConnectRoundsMax(1)
+                        .setMetrics(ClientMetrics.NONE);
+        TcpTransport connection = create(vertx, context, quiet);
+        connection.addressIndex = addressIndex % to.size();
+        connection.mayBypass = false;
+        return connection;
+    }
+
+    private void onThrottled(long stopNanos) {
+        nanoClock.stopFor(stopNanos);
+        whenThrottled.accept(stopNanos);
+        waiting.removeIf(this::tryBypass);
+    }
+
+    private boolean tryBypass(PendingRequest request) {
+        if (!probe.isThrottled() || !mayBypass || !bypass.takes(request.command)) {
+            return false;
+        }
+        bypass.send(request.command)
+                .onComplete(answer -> context.runOnContext(turn -> onBypassed(request, answer)));
+        return true;
+    }
+
+    private void onBypassed(PendingRequest request, AsyncResult<Reply> answer) {
+        if (answer.succeeded()) {
+            delivery.reply(request, answer.result());
+        } else {
+            delivery.fail(request, (WalrusClientException) answer.cause());
+        }
+        delivery.flush();
+        pump();
+    }
+
+    /** Returns when a request is late enough to ask whether a quota delays it. */
+    private long probeNanos(PendingRequest request) {
+        long expectedNanos =
+                request.calledNanos + TimeUnit.MILLISECONDS.toNanos(request.command.waitMillis());
+        return probedNanos
+                + Math.max(0, expectedNanos - probedNanos)
+                + ThrottleProbe.INTERVAL_NANOS;
+    }
+
     private void watchTheClock() {
         PendingRequest next = firstDue();
-        if (next == null || timerIsSet && timerDueNanos - next.deadlineNanos <= 0) {
+        if (next == null) {
+            return;
+        }
+        long dueNanos = next.deadlineNanos;
+        if (mayBeThrottled && probeNanos(next) - dueNanos < 0) {
+            dueNanos = probeNanos(next);
+        }
+        if (timerIsSet && timerDueNanos - dueNanos <= 0) {
             return;
         }
         if (timerIsSet) {
             vertx.cancelTimer(timerId);
         }
         timerIsSet = true;
-        timerDueNanos = next.deadlineNanos;
-        long nanos = next.deadlineNanos - nanoClock.getAsLong();
+        timerDueNanos = dueNanos;
+        long nanos = dueNanos - nanoClock.getAsLong();
         timerId =
                 vertx.setTimer(
                         Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos) + 1),
@@ -586,6 +697,10 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             PendingRequest request = waiting.poll();
             delivery.fail(request, session == null ? cannotConnect(null) : notSentInTime());
         }
+        PendingRequest next = firstDue();
+        if (next != null && (probe.isThrottled() || probeNanos(next) - now <= 0)) {
+            checkThrottled();
+        }
         delivery.flush();
     }
 
@@ -608,7 +723,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     @Override
     public void closeIfSilent(long millis) {
         PendingRequest oldest = session == null ? null : session.inFlight().peek();
-        if (oldest == null) {
+        if (oldest == null || probe.isThrottled()) {
             return;
         }
         long now = nanoClock.getAsLong();

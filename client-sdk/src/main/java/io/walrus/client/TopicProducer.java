@@ -99,7 +99,8 @@ final class TopicProducer {
         this.leaders = leaders;
         this.lookup = new SegmentLookup(leaders, new Incarnations(owner::nowNanos));
         this.timeouts = new AppendTimeouts(owner, appends, this::giveUp, this::advance);
-        this.stalls = new StallDetector(owner, appends::isAnySent, this::onStall);
+        this.stalls =
+                new StallDetector(owner, appends::isAnySent, this::isThrottled, this::onStall);
         this.unavailable = new UnavailableSegments(Math.min(SILENT_MILLIS, owner.tryMillis()));
         this.connection = any;
     }
@@ -372,6 +373,14 @@ final class TopicProducer {
                                 }
                             });
         }
+    }
+
+    /** The appends in a long queue grow old even if each request is answered promptly. */
+    private boolean isThrottled() {
+        PendingAppend oldest = appends.firstDue();
+        return oldest != null
+                && owner.nowNanos() - oldest.calledNanos >= ThrottleProbe.INTERVAL_NANOS
+                && connection.checkThrottled();
     }
 
     private void onAnswer(List<PendingAppend> joined, Command command, AsyncResult<Reply> answer) {

@@ -93,7 +93,8 @@ final class VerbClient implements WalrusClient {
 
     static VerbClient create(Vertx vertx, WalrusClientOptions options) {
         Context eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
-        var transport = TcpTransport.create(vertx, eventLoop, options);
+        var appendClock = new TimeoutClock(System::nanoTime);
+        var transport = TcpTransport.create(vertx, eventLoop, options).alsoStopping(appendClock);
         SocketAddress server = options.socketAddresses().get(0);
         if (!options.isStoredOnce()) {
             return new VerbClient(vertx, transport, null, options, server, null);
@@ -101,15 +102,16 @@ final class VerbClient implements WalrusClient {
         var leaders =
                 new LeaderConnections(
                         transport,
-                        address -> connectionTo(address, vertx, eventLoop, transport, options),
+                        address ->
+                                connectionTo(
+                                        address, vertx, eventLoop, transport, appendClock, options),
                         System::nanoTime,
                         (millis, work) ->
                                 vertx.setTimer(
                                         millis,
                                         timer -> eventLoop.runOnContext(turn -> work.run())));
         var appends =
-                new IdempotentAppends(
-                        vertx, eventLoop, transport, leaders, options, System::nanoTime);
+                new IdempotentAppends(vertx, eventLoop, transport, leaders, options, appendClock);
         transport.ended().onComplete(ended -> appends.abandon());
         return new VerbClient(vertx, transport, appends, options, server, null);
     }
@@ -131,16 +133,18 @@ final class VerbClient implements WalrusClient {
             Vertx vertx,
             Context eventLoop,
             NodeConnection any,
+            TimeoutClock appendClock,
             WalrusClientOptions options) {
         boolean isTheOnlyOne = options.getAddresses().equals(List.of(address));
         return isTheOnlyOne || !options.isStraightToLeaders()
                 ? any
                 : TcpTransport.create(
-                        vertx,
-                        eventLoop,
-                        new WalrusClientOptions(options)
-                                .setAddresses(List.of(address))
-                                .setConnectRoundsMax(1));
+                                vertx,
+                                eventLoop,
+                                new WalrusClientOptions(options)
+                                        .setAddresses(List.of(address))
+                                        .setConnectRoundsMax(1))
+                        .alsoStopping(appendClock);
     }
 
     @Override

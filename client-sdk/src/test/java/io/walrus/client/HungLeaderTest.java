@@ -124,6 +124,8 @@ class HungLeaderTest {
                 });
         assertThat(await(clientOf(other).append("t", Buffer.buffer("a"))))
                 .isEqualTo(new Place(1, 7));
-        assertThat(leader.connections()).isEqualTo(1);
+        assertThat(leader.received())
+                .filteredOn(Command.AppendNumbered.class::isInstance)
+                .hasSize(1);
     }
 }

@@ -40,6 +40,7 @@ class SequenceNumbersTest {
                         new Command.Put("orders", Buffer.buffer("a")),
                         1,
                         0,
+                        0,
                         vertx.getOrCreateContext());
         int roundTrips = 0;
         for (int left = appends; left > 0; roundTrips++) {

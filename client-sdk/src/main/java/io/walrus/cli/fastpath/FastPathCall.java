@@ -46,6 +46,7 @@ public final class FastPathCall {
     private static final int CONNECT_MILLIS = 1_000;
     private static final long REPLY_NANOS = 10_000_000_000L;
     private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final int THROTTLED_WAITS_MAX = 60;
     private static final int LENGTH_BYTES = 4;
     private static final int CHUNK_BYTES = 8 << 10;
     private static final int REPLY_BYTES_MAX =
@@ -136,11 +137,49 @@ public final class FastPathCall {
                 : OptionalInt.empty();
     }
 
+    /** Asks on a second connection whether a quota is delaying the reply. */
+    private boolean isThrottled() {
+        try (Socket second = connected()) {
+            if (second == null) {
+                return false;
+            }
+            second.getOutputStream().write("\5\0\0\0HELLO".getBytes(US_ASCII));
+            long deadlineNanos = nanoClock.getAsLong() + CONNECT_MILLIS * NANOS_PER_MILLI;
+            int length =
+                    ByteBuffer.wrap(read(second, LENGTH_BYTES, deadlineNanos))
+                            .order(ByteOrder.LITTLE_ENDIAN)
+                            .getInt();
+            return 0 < length
+                    && length <= FrameParser.REPLY_HEAD_BYTES_MAX
+                    && new String(read(second, length, deadlineNanos), US_ASCII)
+                            .contains("\"throttled\":true");
+        } catch (IOException unanswered) {
+            return false;
+        }
+    }
+
     private byte[] answerOn(Socket socket, FastPathRequest sent, long nanosMax) {
         long deadlineNanos = nanoClock.getAsLong() + nanosMax;
         try {
             socket.getOutputStream().write(sent.frame());
-            byte[] head = read(socket, LENGTH_BYTES, deadlineNanos);
+            byte[] first = null;
+            for (int waits = 1; first == null; waits++) {
+                try {
+                    first = read(socket, 1, deadlineNanos);
+                } catch (SocketTimeoutException silent) {
+                    if (sent.verb() == Verb.STATE
+                            || waits == THROTTLED_WAITS_MAX
+                            || !isThrottled()) {
+                        throw silent;
+                    }
+                    deadlineNanos = nanoClock.getAsLong() + nanosMax;
+                }
+            }
+            byte[] head =
+                    ByteBuffer.allocate(LENGTH_BYTES)
+                            .put(first)
+                            .put(read(socket, LENGTH_BYTES - 1, deadlineNanos))
+                            .array();
             long length =
                     ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN).getInt() & 0xffff_ffffL;
             if (length < 1 || REPLY_BYTES_MAX < length) {

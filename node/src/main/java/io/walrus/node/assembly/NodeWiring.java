@@ -40,6 +40,7 @@ import io.walrus.node.security.PeerToken;
 import io.walrus.node.security.PortTls;
 import io.walrus.node.security.SecurityFiles;
 import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.Quotas;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.segment.scrub.ScrubOptions;
@@ -111,6 +112,7 @@ public final class NodeWiring {
     private final NodeConsole console;
     private final SecurityFiles security;
     private final AccessControl access;
+    private final Quotas quotas;
     private final PortTls tls;
     private final KafkaPort kafka;
     private final NodeListeners listeners;
@@ -138,6 +140,8 @@ public final class NodeWiring {
         this.outOfMemory = new OutOfMemoryWatch(vertx);
         // From the timer thread, because the context of a part ends while the node stops.
         this.parts = new NodeParts(vertx, () -> scheduler.schedule(0, onUndeploy));
+        this.quotas =
+                new Quotas(() -> metadata.view().access(), scheduler, clientConnections::throttled);
         this.folders = new NodeFolders(vertx, options);
         this.security = new SecurityFiles(options, this::secure, this::peerToken);
         this.access =
@@ -501,6 +505,7 @@ public final class NodeWiring {
                         console.queries(),
                         membership,
                         access,
+                        quotas,
                         peerToken()::equals,
                         memory,
                         new BatchChecks(metadata::view, options.frameBytesMax(), memory),
@@ -522,6 +527,7 @@ public final class NodeWiring {
                         memory,
                         leasedWrites,
                         access,
+                        quotas,
                         clientConnections,
                         metadata::status,
                         new LogDirectory(

@@ -111,7 +111,7 @@ public final class ReplyMemory {
         return budget.limitBytes() / 2 - budget.usedBytes();
     }
 
-    private static List<Buffer> entriesOf(Reply reply) {
+    public static List<Buffer> entriesOf(Reply reply) {
         if (reply instanceof Reply.Batch batch) {
             return batch.entries();
         } else if (reply instanceof Reply.Entries entries) {

@@ -27,7 +27,7 @@ public record ReplySize(
         return asked.applyAsInt(command);
     }
 
-    Command.OnTopic limit(Command.OnTopic command, int bytes) {
+    public Command.OnTopic limit(Command.OnTopic command, int bytes) {
         return bytes >= askedBy(command) ? command : limited.apply(command, bytes);
     }
 }

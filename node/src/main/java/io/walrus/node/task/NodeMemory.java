@@ -28,6 +28,9 @@ public final class NodeMemory {
     /** The memory up to which the unanswered requests of a connection count as small. */
     public static final int SMALL_BYTES_MAX = 64 << 10;
 
+    /** A throttled connection may always keep this much, which is enough for a read request. */
+    private static final int THROTTLED_BYTES_MIN = 2 << 10;
+
     /** For this long after it has read an unusually large entry, the node expects another. */
     static final long LARGE_ENTRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -101,6 +104,15 @@ public final class NodeMemory {
      */
     public MemoryOwner owner() {
         return owner;
+    }
+
+    /**
+     * Whether a connection may keep these bytes of {@link Use#UNPARSED} while it waits for its
+     * quota. A quarter of that share is left to other connections.
+     */
+    public boolean mayKeepWhileThrottled(long bytes) {
+        MemoryBudget unparsed = budget(Use.UNPARSED);
+        return bytes <= THROTTLED_BYTES_MIN || unparsed.freeBytes() >= unparsed.limitBytes() / 4;
     }
 
     RootOwner root() {

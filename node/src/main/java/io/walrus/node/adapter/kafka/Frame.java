@@ -24,6 +24,10 @@ final class Frame {
         return bytes.limit();
     }
 
+    boolean isFetch() {
+        return bytes.getShort(0) == ApiKeys.FETCH.id;
+    }
+
     boolean isProduce() {
         return bytes.getShort(0) == ApiKeys.PRODUCE.id;
     }

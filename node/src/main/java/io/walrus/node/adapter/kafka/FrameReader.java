@@ -37,6 +37,11 @@ final class FrameReader {
         /** The total length of the connection's unanswered requests. */
         long inFlightBytes();
 
+        /** Returns false to hold back a Produce until {@link FrameReader#retry}. */
+        default boolean admitProduce(int length) {
+            return true;
+        }
+
         /** Receives a frame, whose memory ends with the connection at the latest. */
         void onFrame(Frame frame);
 
@@ -59,6 +64,7 @@ final class FrameReader {
     private @Nullable Incomplete incomplete;
     private long parkedBytes;
     private @Nullable Reservation awaited;
+    private boolean isThrottled;
     private boolean isEnded;
     private boolean isClosed;
 
@@ -93,6 +99,14 @@ final class FrameReader {
     void end() {
         isEnded = true;
         proceed();
+    }
+
+    /** Asks the owner again about a frame that it has held back. */
+    void retry() {
+        if (isThrottled) {
+            checkHead();
+            proceed();
+        }
     }
 
     private void proceed() {
@@ -141,7 +155,13 @@ final class FrameReader {
         } else if (!ApiKeys.hasId(apiKey) && !owner.expectsRawToken()) {
             refuse("expected a request of Kafka's protocol, got the unknown API key " + apiKey);
         } else if (!head.hasRemaining()) {
-            reserve(limits.memoryBeforeParsing(apiKey, length));
+            isThrottled =
+                    apiKey == ApiKeys.PRODUCE.id
+                            && !owner.expectsRawToken()
+                            && !owner.admitProduce(length);
+            if (!isThrottled) {
+                reserve(limits.memoryBeforeParsing(apiKey, length));
+            }
         }
     }
 
@@ -218,14 +238,16 @@ final class FrameReader {
         }
     }
 
-    /** Whether a frame waits for memory; the socket must not be read then. */
+    /** Whether a frame waits for memory or a quota; the socket must not be read then. */
     boolean isBlocked() {
-        return awaited != null;
+        return awaited != null || isThrottled;
     }
 
     /** Whether it is blocked, and the reads of all blocked connections exceed their budget. */
     boolean isOverflowing() {
-        return parkedBytes > 0 && memory.budget(Use.UNPARSED).freeBytes() < 0;
+        return isThrottled
+                ? !memory.mayKeepWhileThrottled(parkedBytes)
+                : parkedBytes > 0 && memory.budget(Use.UNPARSED).freeBytes() < 0;
     }
 
     /** The bytes that have arrived of an incomplete frame. */
@@ -236,6 +258,7 @@ final class FrameReader {
     /** Drops what has not been delivered, and releases its memory. */
     void close() {
         isClosed = true;
+        isThrottled = false;
         unread.forEach(ByteBuf::release);
         unread.clear();
         head.clear();

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * later ones.
  *
  * <p>The socket is not read while too much is unanswered, while the client does not read its
- * replies, or while the node has no memory for the next request.
+ * replies, or while the node has no memory for the next request. The same holds while a request
+ * waits for its quota.
  */
 final class KafkaConnection implements FrameReader.Owner {
 
@@ -80,6 +81,7 @@ final class KafkaConnection implements FrameReader.Owner {
     private final LoopShare share;
     private final RequestRunner runner;
     private final ProducerReconnect reconnect;
+    private final KafkaThrottle throttle;
     private final AtomicBoolean isTurnScheduled = new AtomicBoolean();
 
     private final Deque<Frame> waiting = new ArrayDeque<>();
@@ -117,6 +119,13 @@ final class KafkaConnection implements FrameReader.Owner {
         this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
         var client = new RequestRunner.Client(address, socket.usesTls(), () -> isOpen);
         this.reconnect = new ProducerReconnect(shared.clock());
+        this.throttle =
+                new KafkaThrottle(
+                        shared.quotas(),
+                        authentication.gate().login()::identity,
+                        shared.clock(),
+                        reconnect,
+                        this::scheduleTurn);
         this.runner =
                 new RequestRunner(
                         shared.apis(),
@@ -125,7 +134,7 @@ final class KafkaConnection implements FrameReader.Owner {
                         authentication,
                         client,
                         eventLoop,
-                        reconnect::onReply);
+                        throttle);
         this.openedNanos = shared.clock().nanoTime();
         this.activeNanos = openedNanos;
         this.partialSinceNanos = openedNanos;
@@ -172,6 +181,15 @@ final class KafkaConnection implements FrameReader.Owner {
         return inFlightBytes;
     }
 
+    @Override
+    public boolean admitProduce(int length) {
+        boolean followsOthers =
+                waiting.isEmpty()
+                        ? !started.isEmpty() && !isProducing
+                        : !waiting.getLast().isProduce();
+        return throttle.admitProduce(length, followsOthers);
+    }
+
     /** Any thread may call. One turn serves all frames and results that have arrived by then. */
     private void scheduleTurn() {
         if (isTurnScheduled.compareAndSet(false, true)) {
@@ -195,10 +213,11 @@ final class KafkaConnection implements FrameReader.Owner {
 
     private void turn() {
         sendReady();
-        while (!waiting.isEmpty() && mayStart(waiting.element())) {
+        while (!waiting.isEmpty() && mayStart(waiting.element()) && hasQuota(waiting.element())) {
             start(waiting.remove());
         }
         sendReady();
+        reader.retry();
         applyPressure();
         endIfDone();
     }
@@ -208,6 +227,7 @@ final class KafkaConnection implements FrameReader.Owner {
             if (unsentBytes > 0) {
                 replies.close();
             }
+            throttle.cancel();
             memory.closeExpectingEmpty();
         }
     }
@@ -217,6 +237,13 @@ final class KafkaConnection implements FrameReader.Owner {
             return started.isEmpty() || (isProducing && !started.getLast().holdsLaterOnes());
         }
         return started.isEmpty() && unsentBytes <= UNSENT_BYTES_MAX && hasReplyMemory();
+    }
+
+    private boolean hasQuota(Frame frame) {
+        return !isOpen
+                || !frame.isFetch()
+                || authentication.expectsRawToken()
+                || throttle.admitFetch();
     }
 
     /** Small replies are charged without waiting, so none is begun while the budget is exceeded. */
@@ -342,9 +369,16 @@ final class KafkaConnection implements FrameReader.Owner {
                 requests > options.inFlightRequestsMax() / divisor
                         || inFlightBytes > options.inFlightBytesMax() / divisor
                         || (isUnauthenticated() && requests > 2);
-        boolean pauses = isOpen && (isFull || reader.isBlocked() || unsentBytes > UNSENT_BYTES_MAX);
+        boolean pauses =
+                isOpen
+                        && (isFull
+                                || reader.isBlocked()
+                                || throttle.holdsFetch()
+                                || unsentBytes > UNSENT_BYTES_MAX);
         if (pauses != isPaused) {
             isPaused = pauses;
+            partialSinceNanos = shared.clock().nanoTime();
+            activeNanos = partialSinceNanos;
             socket.setReading(!pauses);
         }
     }

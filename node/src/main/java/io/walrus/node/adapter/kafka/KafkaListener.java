@@ -132,6 +132,7 @@ public final class KafkaListener implements KafkaFrontEnd {
                         options.connections(),
                         node.memory(),
                         node.access(),
+                        node.quotas(),
                         node.connections(),
                         node.scheduler(),
                         new ConnectionLog(node.scheduler()::nanoTime),

@@ -10,6 +10,7 @@ import io.walrus.node.adapter.tcp.NettyChannel;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.Quotas;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
@@ -29,6 +30,7 @@ final class KafkaVerticle extends VerticleBase {
             ProtocolOptions options,
             NodeMemory memory,
             AccessControl access,
+            Quotas quotas,
             ConnectionCounts counts,
             Scheduler clock,
             ConnectionLog log,

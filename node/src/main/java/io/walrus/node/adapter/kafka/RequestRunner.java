@@ -25,7 +25,6 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
@@ -74,6 +73,14 @@ final class RequestRunner {
      */
     record Client(InetSocketAddress address, boolean usesTls, BooleanSupplier connected) {}
 
+    /** May change what a handler receives, and what it replies. */
+    interface Interceptor {
+        default void onRequest(KafkaRequest request) {}
+
+        /** Runs on any thread. */
+        void onReply(KafkaRequest request, ApiMessage reply);
+    }
+
     private static final System.Logger LOG = System.getLogger(RequestRunner.class.getName());
 
     private final ApiTable apis;
@@ -87,7 +94,7 @@ final class RequestRunner {
     private final SecurityProtocol security;
     private final ListenerName listener;
     private final KafkaAudit audit = new KafkaAudit();
-    private final Consumer<ProduceResponseData> onJavaProduceReply;
+    private final Interceptor interceptor;
     private ClientInformation library = ClientInformation.EMPTY;
     private boolean isLibrdkafkaSendingOffsets;
 
@@ -98,8 +105,8 @@ final class RequestRunner {
             Authentication authentication,
             Client client,
             Executor eventLoop,
-            Consumer<ProduceResponseData> onJavaProduceReply) {
-        this.onJavaProduceReply = onJavaProduceReply;
+            Interceptor interceptor) {
+        this.interceptor = interceptor;
         this.apis = apis;
         this.limits = limits;
         this.replyBudget = replyBudget;
@@ -295,6 +302,7 @@ final class RequestRunner {
         } else if (key == ApiKeys.END_TXN || key == ApiKeys.INIT_PRODUCER_ID) {
             isLibrdkafkaSendingOffsets = false;
         }
+        interceptor.onRequest(request);
         Optional<KafkaApi> api = apis.find(key, request.version());
         if (api.isEmpty()) {
             return CompletableFuture.failedStage(
@@ -315,10 +323,7 @@ final class RequestRunner {
                 return errorOf(request, failure);
             }
             if (reply instanceof KafkaReply.Message message) {
-                if (message.message() instanceof ProduceResponseData produced
-                        && ClientLibrary.of(request) == ClientLibrary.JAVA) {
-                    onJavaProduceReply.accept(produced);
-                }
+                interceptor.onReply(request, message.message());
                 return new Result(
                         ReplyEncoder.encode(request.context(), message.message()),
                         null,

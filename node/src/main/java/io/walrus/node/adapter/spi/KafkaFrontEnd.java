@@ -9,6 +9,7 @@ import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.Quotas;
 import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.NodeMemory;
@@ -38,6 +39,7 @@ public interface KafkaFrontEnd {
             NodeMemory memory,
             WriteGate gate,
             AccessControl access,
+            Quotas quotas,
             ConnectionCounts connections,
             Supplier<RaftStatus> raft,
             LogDirectory directory) {}

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * <p>Back-pressure: while too many requests or bytes are unanswered, or the peer does not read its
  * replies, the socket is not read and no further request is started. The same holds while the node
  * has no memory for the connection's requests. A connection that stalls while it holds memory for
- * which others wait is closed.
+ * which others wait is closed. {@link SessionThrottle} pauses a user who is above a quota.
  */
 final class ClientSession {
 
@@ -52,6 +52,7 @@ final class ClientSession {
     private final NettyChannel channel;
     private final Context context;
     private final RequestIntake intake;
+    private final SessionThrottle throttle;
     private final Reservation replies;
 
     /** Holds no bytes, and only waits while the budget for replies is exceeded. */
@@ -122,13 +123,15 @@ final class ClientSession {
         this.socket = socket;
         this.channel = new NettyChannel(socket);
         this.context = context;
+        this.throttle = dispatcher.newThrottle(() -> context.runOnContext(flushLater));
         this.intake =
                 new RequestIntake(
                         options.frameBytesMax(),
                         memory,
                         dispatcher.memory(),
                         context,
-                        this::afterSettling);
+                        this::afterSettling,
+                        frameBytes -> throttle.bytesToParse(frameBytes, !waiting.isEmpty()));
         this.replies = dispatcher.replies();
         this.replyTurn = dispatcher.memory().newReservation(replies.budget());
         this.memory = memory;
@@ -146,6 +149,7 @@ final class ClientSession {
         dispatcher.whenPeer(
                 () -> {
                     isPeer = true;
+                    throttle.exempt();
                     intake.servePeer(PeerOptions.frameBytesMax(options.frameBytesMax()));
                 });
     }
@@ -209,7 +213,12 @@ final class ClientSession {
      */
     private void startWaiting() {
         while (!waiting.isEmpty() && mayStart(waiting.peek())) {
-            RequestBatch batch = nextToStart();
+            int admitted = throttle.admit(waiting.element());
+            if (admitted == 0) {
+                return;
+            }
+            RequestBatch batch = throttle.start(nextToStart(admitted));
+            batch.unpark();
             unanswered.add(batch);
             if (batch.hasOnlyLongPolls()) {
                 requestMemoryBytes -= batch.release();
@@ -224,15 +233,16 @@ final class ClientSession {
         }
     }
 
-    /** The next batch, or as many of its reads as there is memory for. */
-    private RequestBatch nextToStart() {
+    /** The next batch, or as many of its reads as there is memory and quota for. */
+    private RequestBatch nextToStart(int admitted) {
         RequestBatch batch = waiting.remove();
         boolean isReads =
                 batch.group == Verb.Group.READ_ONLY || batch.group == Verb.Group.SHARED_CURSOR;
-        int count =
+        int affordable =
                 isReads && !isPeer && batch.size() > 1
                         ? ReplyMemory.readsToStart(batch.requests, dispatcher::bytesAskedBy, memory)
                         : batch.size();
+        int count = Math.min(admitted, affordable);
         if (count == batch.size()) {
             return batch;
         }
@@ -273,6 +283,7 @@ final class ClientSession {
 
     private void settle(RequestBatch batch, int index, Reply reply) {
         batch.settle(index, reply);
+        throttle.onReply(batch.requests.get(index), reply);
         if (batch.isSettled()) {
             running--;
             if (closing) {
@@ -343,10 +354,11 @@ final class ClientSession {
             hasFinishedFrame = true;
             whenActive.run();
         }
-        if (intake.isOverflowing()) {
-            isShed = true;
-            intake.close();
-            counts.refused();
+        if (throttle.isWaiting() && !memory.mayKeepWhileThrottled(parkWaiting())) {
+            dropWaiting();
+            shed();
+        } else if (intake.isOverflowing()) {
+            shed();
         }
         if (isShed && isQuiet() && !closing) {
             refuseAndClose(
@@ -362,6 +374,21 @@ final class ClientSession {
         } else if (paused && !isHeldUp && isHalfEmpty()) {
             setPaused(false);
         }
+    }
+
+    /** Frees the budgets for requests, and returns the bytes that wait for the quota. */
+    private long parkWaiting() {
+        long bytes = intake.parkedBytes();
+        for (RequestBatch batch : waiting) {
+            bytes += batch.parkIn(memory.budget(NodeMemory.Use.UNPARSED));
+        }
+        return bytes;
+    }
+
+    private void shed() {
+        isShed = true;
+        intake.close();
+        counts.refused();
     }
 
     private void setPaused(boolean isPaused) {
@@ -532,14 +559,19 @@ final class ClientSession {
                 batch.moveMemoryTo(memory.owner());
             }
         }
-        waiting.forEach(RequestBatch::release);
+        dropWaiting();
         unanswered.clear();
-        waiting.clear();
         intake.close();
         dispatcher.memory().closeExpectingEmpty();
         if (paused) {
             setPaused(false);
         }
+    }
+
+    private void dropWaiting() {
+        throttle.cancel();
+        waiting.forEach(RequestBatch::release);
+        waiting.clear();
     }
 
     /** Nothing is under way and nothing waits to be written. */

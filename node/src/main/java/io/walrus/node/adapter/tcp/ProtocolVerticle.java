@@ -13,6 +13,7 @@ import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.Quotas;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
@@ -136,6 +137,7 @@ public final class ProtocolVerticle extends VerticleBase {
             ClusterQuery.Factory queries,
             MembershipChanges membership,
             AccessControl access,
+            Quotas quotas,
             Predicate<String> peerTokens,
             NodeMemory memory,
             BatchChecks batches,

@@ -38,9 +38,13 @@ final class RequestBatch {
     private final Reply[] replies;
     private int settled;
     private int written;
-    private final int entries;
+    final int entries;
     private @Nullable Reservation reservation;
     private long heldBytes;
+
+    /** The budget that its memory returns to, while the batch is parked. */
+    private @Nullable MemoryBudget home;
+
     private @Nullable DeliveryRights rights;
 
     RequestBatch(Verb.Group group, List<Request> requests) {
@@ -112,10 +116,33 @@ final class RequestBatch {
 
     /** Divides a batch that has not started after that many requests; the rest holds its memory. */
     List<RequestBatch> splitAfter(int count) {
-        var rest = new RequestBatch(group, List.copyOf(requests.subList(count, size())));
-        rest.reservation = reservation;
-        rest.heldBytes = heldBytes;
+        RequestBatch rest = replacedBy(List.copyOf(requests.subList(count, size())));
         return List.of(new RequestBatch(group, requests.subList(0, count)), rest);
+    }
+
+    /** Passes the memory of a batch that has not started to one with other requests. */
+    RequestBatch replacedBy(List<Request> others) {
+        var next = new RequestBatch(group, others);
+        next.reservation = reservation;
+        next.heldBytes = heldBytes;
+        next.home = home;
+        return next;
+    }
+
+    /** Charges its memory to another budget until {@link #unpark}, and returns its size. */
+    long parkIn(MemoryBudget budget) {
+        if (reservation != null && home == null) {
+            home = reservation.budget();
+            reservation.chargeTo(budget);
+        }
+        return heldBytes;
+    }
+
+    void unpark() {
+        if (reservation != null && home != null) {
+            reservation.chargeTo(home);
+            home = null;
+        }
     }
 
     /** The memory that the batch needs until it is answered, if it has that many bytes. */

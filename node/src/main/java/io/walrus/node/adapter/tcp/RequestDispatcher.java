@@ -1,6 +1,7 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Context;
+import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.TopicKind;
 import io.walrus.node.adapter.verb.ClientRequests;
 import io.walrus.node.adapter.verb.NativeVerbs;
@@ -315,7 +316,7 @@ final class RequestDispatcher {
                             failure -> answer.accept(cannotReport(failure)));
             case POLICY, POLSET, POLCHECK ->
                     replyWith(PolicyHandlers.answer(command, services, gate, context), answer);
-            case HELLO -> answer.accept(hello());
+            case HELLO -> answer.accept(withThrottled(hello()));
             case DRAIN -> replyWith(services.membership().drain(), answer);
             case UNDRAIN -> replyWith(services.membership().undrain(), answer);
             case LEAVE ->
@@ -337,7 +338,7 @@ final class RequestDispatcher {
         }
     }
 
-    private Reply hello() {
+    private Reply.Json hello() {
         return new Reply.Json(reports.hello(services.access().rules().isEnforced(), isPeer));
     }
 
@@ -390,6 +391,17 @@ final class RequestDispatcher {
                 services.access().rules().isEnforced()
                         ? "the token is not in this node's tokens file"
                         : "the token is not recognized; this node does not require one");
+    }
+
+    SessionThrottle newThrottle(Runnable onTurn) {
+        return new SessionThrottle(services.quotas(), verbs, gate.login()::identity, onTurn);
+    }
+
+    /** Lets a client distinguish a pause on its other connections from a node that hangs. */
+    private Reply withThrottled(Reply.Json hello) {
+        return !isPeer && services.quotas().isThrottled(gate.login().identity())
+                ? new Reply.Json(new JsonObject(hello.text()).put("throttled", true).encode())
+                : hello;
     }
 
     int bytesAskedBy(Request request) {

@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ final class RequestIntake {
     private final MemoryOwner connection;
     private final Context context;
     private final Runnable unblocked;
+    private final IntUnaryOperator bytesToParse;
     private final Deque<Buffer> unparsed = new ArrayDeque<>();
 
     /** Is charged for {@link #parkedBytes}. */
@@ -43,19 +45,25 @@ final class RequestIntake {
     /** What is charged to {@link Use#UNPARSED} while the intake is blocked. */
     private long parkedBytes;
 
+    /** The bytes that {@link #nextRead} has cut from a read, whose rest keeps them in memory. */
+    private long cutBytes;
+
     private @Nullable Reservation awaited;
     private boolean isPeer;
     private boolean isClosed;
 
     /**
      * @param unblocked runs on the event loop when the memory that it waited for is reserved
+     * @param bytesToParse see {@link SessionThrottle#bytesToParse}
      */
     RequestIntake(
             int frameBytesMax,
             NodeMemory memory,
             MemoryOwner connection,
             Context context,
-            Runnable unblocked) {
+            Runnable unblocked,
+            IntUnaryOperator bytesToParse) {
+        this.bytesToParse = bytesToParse;
         this.parser = new RequestParser(frameBytesMax);
         this.memory = memory;
         this.context = context;
@@ -91,9 +99,15 @@ final class RequestIntake {
         if (isClosed) {
             return null;
         }
-        Buffer read = unparsed.peek();
+
         int pending = parser.pendingBytes();
         int frame = parser.pendingFrameBytes();
+        int step = bytesToParse.applyAsInt(frame);
+        if (step == 0) {
+            parkReceived();
+            return null;
+        }
+        Buffer read = nextRead((long) frame - pending + step);
         long wanted = Math.max(frame, pending + (read == null ? 0L : read.length()));
         boolean isCovered =
                 awaited == null && (wanted <= coveredBytes || tryCover(wanted, inFlightBytes));
@@ -106,12 +120,26 @@ final class RequestIntake {
             return null;
         }
         unparsed.remove();
+        if (unparsed.isEmpty()) {
+            cutBytes = 0;
+        }
         if (!isCovered) {
             // Only the frame has a reservation, so what follows it has to wait.
             unparsed.addFirst(read.getBuffer(frame - pending, read.length()));
             return parse(read.slice(0, frame - pending));
         }
         return parse(read);
+    }
+
+    /** Returns the first read, after dividing it if it is too long. */
+    private @Nullable Buffer nextRead(long bytesMax) {
+        if (!unparsed.isEmpty() && unparsed.element().length() > bytesMax) {
+            Buffer whole = unparsed.remove();
+            unparsed.addFirst(whole.slice((int) bytesMax, whole.length()));
+            unparsed.addFirst(whole.getBuffer(0, (int) bytesMax));
+            cutBytes += bytesMax;
+        }
+        return unparsed.peek();
     }
 
     private List<RequestBatch> parse(Buffer read) {
@@ -174,12 +202,16 @@ final class RequestIntake {
         }
     }
 
-    private void block(long wantedBytes) {
+    private void parkReceived() {
         cover(null, 0);
         if (!isBlocked()) {
             parser.trim();
         }
-        park(parser.pendingBytes() + unparsed.stream().mapToLong(Buffer::length).sum());
+        park(parser.pendingBytes() + unparsed.stream().mapToLong(Buffer::length).sum() + cutBytes);
+    }
+
+    private void block(long wantedBytes) {
+        parkReceived();
         if (awaited == null && !isPeer) {
             Reservation later = connection.newReservation(memory.budget(Use.REQUESTS));
             awaited = later;
@@ -205,7 +237,11 @@ final class RequestIntake {
         }
     }
 
-    /** Whether received bytes wait for memory; the socket must not be read then. */
+    long parkedBytes() {
+        return parkedBytes;
+    }
+
+    /** Whether received bytes wait for memory or a quota; the socket must not be read then. */
     boolean isBlocked() {
         return parkedBytes > 0;
     }

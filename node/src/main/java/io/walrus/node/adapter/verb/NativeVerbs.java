@@ -5,6 +5,7 @@ import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
@@ -64,6 +65,26 @@ public final class NativeVerbs {
         return request instanceof Command command && command.verb() != Verb.GET
                 ? handlers.table().routeOf(command.verb()).size().askedBy(command.unpinned())
                 : 0;
+    }
+
+    /** Returns whether the reply to a request may hold entries. */
+    public boolean returnsEntries(Request request) {
+        return bytesAskedBy(request) > 0
+                || (request instanceof Command command
+                        && (command.verb() == Verb.GET || command.verb() == Verb.ASIDEGET));
+    }
+
+    /** Lowers the byte limit of a read, and returns any other request unchanged. */
+    public Request limited(Request request, int bytesMax) {
+        if (request instanceof PinnedCommand pinned) {
+            return new PinnedCommand(
+                    pinned.topicId(),
+                    pinned.groupId(),
+                    (Command.OnTopic) limited(pinned.request(), bytesMax));
+        }
+        return request instanceof Command.OnTopic read
+                ? handlers.table().routeOf(read.verb()).size().limit(read, bytesMax)
+                : request;
     }
 
     /**

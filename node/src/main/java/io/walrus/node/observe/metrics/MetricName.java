@@ -188,6 +188,11 @@ enum MetricName {
             "",
             "Largest lag of a Kafka consumer group in any one partition of a topic"),
     CONNECTIONS("connections", Type.GAUGE, "", "Open client connections"),
+    CONNECTIONS_THROTTLED(
+            "connections.throttled",
+            Type.COUNTER,
+            "seconds",
+            "Time for which quotas have paused client connections, summed over the connections"),
     CONNECTIONS_REFUSED(
             "connections.refused",
             Type.COUNTER,

@@ -250,6 +250,9 @@ public final class NodeMetrics implements StorageObserver {
         gauge(MetricName.CONNECTIONS, node -> node.clientConnections().open());
         count(MetricName.CONNECTIONS_REFUSED, node -> node.clientConnections().refusals());
         count(MetricName.CONNECTIONS_LATE, node -> node.clientConnections().lateOnes());
+        count(
+                MetricName.CONNECTIONS_THROTTLED,
+                node -> node.clientConnections().throttledNanos() / NANOS_PER_SECOND);
         gauge(MetricName.HTTP_CONNECTIONS, node -> node.httpConnections().open());
         count(MetricName.HTTP_CONNECTIONS_REFUSED, node -> node.httpConnections().refusals());
         count(MetricName.HTTP_CONNECTIONS_LATE, node -> node.httpConnections().lateOnes());

@@ -13,6 +13,7 @@ public final class ConnectionCounts {
     private final AtomicInteger open = new AtomicInteger();
     private final LongAdder refused = new LongAdder();
     private final LongAdder late = new LongAdder();
+    private final LongAdder throttledNanos = new LongAdder();
 
     /** A connection was opened. */
     public void opened() {
@@ -37,6 +38,15 @@ public final class ConnectionCounts {
     /** Open connections, including those that are being refused. */
     public int open() {
         return open.get();
+    }
+
+    /** A quota has paused a connection for this long. */
+    public void throttled(long nanos) {
+        throttledNanos.add(nanos);
+    }
+
+    public long throttledNanos() {
+        return throttledNanos.sum();
     }
 
     public long refusals() {

@@ -1,6 +1,7 @@
 package io.walrus.node.segment.replica;
 
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Throttle;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 

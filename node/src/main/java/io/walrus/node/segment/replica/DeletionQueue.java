@@ -8,6 +8,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Throttle;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;

@@ -14,6 +14,7 @@ import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
+import io.walrus.node.task.Throttle;
 import io.walrus.report.RebalanceReport;
 import java.util.LinkedHashMap;
 import java.util.List;

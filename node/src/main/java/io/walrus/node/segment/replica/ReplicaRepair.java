@@ -22,6 +22,7 @@ import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stalls;
+import io.walrus.node.task.Throttle;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -13,6 +13,7 @@ import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.task.Stages;
+import io.walrus.node.task.Throttle;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
 import java.util.Map;

@@ -19,6 +19,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.Throttle;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;

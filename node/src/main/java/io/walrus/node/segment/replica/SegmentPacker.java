@@ -22,6 +22,7 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Throttle;
 import io.walrus.node.task.Ticker;
 import io.walrus.wal.WalOptions;
 import java.util.LinkedHashSet;

@@ -11,6 +11,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.vertx.core.Vertx;
+import io.walrus.metadata.AccessPolicy;
+import io.walrus.metadata.ChangeAccess;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
@@ -18,8 +20,10 @@ import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.Identity;
 import io.walrus.node.security.access.NewToken;
 import io.walrus.node.security.access.Origin;
+import io.walrus.node.security.access.Quotas;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
@@ -34,6 +38,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -89,6 +94,8 @@ class KafkaConnectionTest {
     private final Queue<String> logged = new ConcurrentLinkedQueue<>();
     private final Logger log = (Logger) LoggerFactory.getLogger(ConnectionLog.class);
     private volatile Tokens rules = Tokens.open();
+    private volatile AccessPolicy quotaPolicy = AccessPolicy.NONE;
+    private final Quotas quotas = new Quotas(() -> quotaPolicy, clock, counts::throttled);
     private int port;
 
     @BeforeEach
@@ -139,6 +146,53 @@ class KafkaConnectionTest {
 
         assertThat(client.receive(ProduceResponseData.class).throttleTimeMs()).isEqualTo(1);
         assertThat(client.readFrame().getInt()).as("correlation id").isEqualTo(3);
+    }
+
+    @Test
+    void produceAboveTheQuotaWaitsWithoutMemoryOrTimeouts() throws Exception {
+        limit(AccessPolicy.PRODUCE_RATE, 10_000);
+        RawKafkaClient client = connect();
+        client.send(produce(1, 40_000), PRODUCE);
+        nextCall().reply().complete(KafkaReply.of(new ProduceResponseData()));
+        assertThat(client.receive(ProduceResponseData.class).throttleTimeMs()).isEqualTo(1_000);
+
+        client.send(produce(0, 100), PRODUCE);
+        until(() -> quotas.isThrottled(Identity.ANONYMOUS));
+        letTheEventLoopRun();
+        clock.advance(3_000);
+        letTheEventLoopRun();
+        assertThat(calls).isEmpty();
+        assertThat(memory.usedBytes()).containsOnlyKeys(NodeMemory.Use.UNPARSED);
+
+        clock.advance(100);
+        nextCall().reply().complete(KafkaReply.NONE);
+        assertThat(logged).isEmpty();
+    }
+
+    @Test
+    void fetchAboveTheQuotaIsAnsweredWithoutRecords() throws Exception {
+        limit(AccessPolicy.CONSUME_RATE, 16_000);
+        RawKafkaClient client = connect();
+        client.send(new FetchRequestData(), FETCH);
+        Call first = nextCall();
+        assertThat(first.request().data(FetchRequestData.class).maxBytes()).isEqualTo(2_000);
+        first.reply().complete(KafkaReply.of(twoPartitionsWith(100_000)));
+        assertThat(client.receive(FetchResponseData.class).throttleTimeMs()).isEqualTo(1_000);
+
+        client.send(new FetchRequestData(), FETCH);
+        until(() -> quotas.isThrottled(Identity.ANONYMOUS));
+        letTheEventLoopRun();
+        assertThat(calls).isEmpty();
+        clock.advance(KafkaThrottle.FETCH_HOLD_MILLIS);
+        Call second = nextCall();
+        second.reply().complete(KafkaReply.NONE);
+        assertThat(second.request().data(FetchRequestData.class).maxBytes())
+                .isEqualTo(KafkaRequest.NO_RECORDS);
+    }
+
+    private void limit(String name, double rate) {
+        var quota = new ChangeAccess.Quota(AccessPolicy.DEFAULT_USER, name, Optional.of(rate));
+        quotaPolicy = quotaPolicy.with(ChangeAccess.ofQuotas(List.of(quota)));
     }
 
     @Test
@@ -526,6 +580,7 @@ class KafkaConnectionTest {
                                 options,
                                 memory,
                                 AccessControl.of(() -> rules),
+                                quotas,
                                 counts,
                                 clock,
                                 new ConnectionLog(clock::nanoTime),

@@ -52,7 +52,7 @@ class KafkaFuzzTest {
                                 false,
                                 () -> true),
                         Runnable::run,
-                        reply -> {});
+                        (request, reply) -> {});
         private final List<ByteBuffer> replies = new ArrayList<>();
 
         List<ByteBuffer> feed(byte[] stream, int readBytes) {

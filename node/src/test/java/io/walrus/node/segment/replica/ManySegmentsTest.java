@@ -14,6 +14,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Stalls;
+import io.walrus.node.task.Throttle;
 import io.walrus.protocol.BulkFormat;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;

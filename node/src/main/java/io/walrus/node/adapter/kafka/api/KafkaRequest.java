@@ -35,6 +35,9 @@ public record KafkaRequest(
         KafkaReplyMemory replyMemory,
         Consumer<Boolean> holdsBack) {
 
+    /** As the byte limit of a Fetch, this excludes even the first record, which 0 does not. */
+    public static final int NO_RECORDS = Integer.MIN_VALUE;
+
     /** Returns the fields of the request, for example {@code data(FetchRequestData.class)}. */
     public <T extends ApiMessage> T data(Class<T> type) {
         return type.cast(body.data());

@@ -226,7 +226,8 @@ final class Fetch {
             return CompletableFuture.completedStage(null);
         }
         int bytesBefore = fetch.bytes();
-        return fetch.read(round, roomWithin(bytesMax), replyBytes == 0 ? roundBytes : 0)
+        boolean needsRecord = replyBytes == 0 && data.maxBytes() != KafkaRequest.NO_RECORDS;
+        return fetch.read(round, roomWithin(bytesMax), needsRecord ? roundBytes : 0)
                 .thenRun(
                         () -> {
                             replyBytes += fetch.bytes() - bytesBefore;

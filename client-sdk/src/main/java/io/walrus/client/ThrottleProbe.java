@@ -1,0 +1,104 @@
+package io.walrus.client;
+
+import io.vertx.core.Context;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out whether a connection is slow because of a quota. Replies come in order, so it sends
+ * HELLO on a second connection, and repeats that for as long as the node reports the user as
+ * throttled. The timeouts stand still meanwhile. Used on the connection's context only.
+ */
+final class ThrottleProbe {
+    /** The time between two questions, and the delay of a reply that prompts the first. */
+    static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * A connection that is silent for this many questions may be broken, so its timeouts resume.
+     */
+    private static final int SILENT_QUESTIONS_MAX = 600;
+
+    private final Context context;
+    private final Supplier<TcpTransport> connect;
+    private final BooleanSupplier isBusy;
+    private final LongConsumer stopClocks;
+    private @Nullable TcpTransport connection;
+    private boolean isThrottled;
+    private int silentQuestions;
+
+    /**
+     * Creates a probe without connecting.
+     *
+     * @param isBusy whether the slow connection is open and has unanswered requests
+     * @param stopClocks gets the nanoseconds for which the timeouts should stand still
+     */
+    ThrottleProbe(
+            Context context,
+            Supplier<TcpTransport> connect,
+            BooleanSupplier isBusy,
+            LongConsumer stopClocks) {
+        this.context = context;
+        this.connect = connect;
+        this.isBusy = isBusy;
+        this.stopClocks = stopClocks;
+    }
+
+    boolean isThrottled() {
+        return isThrottled;
+    }
+
+    /** Starts to ask, unless it is doing so already. */
+    void start() {
+        if (connection == null && hasReason()) {
+            connection = connect.get();
+            ask(connection);
+        }
+    }
+
+    private boolean hasReason() {
+        return isBusy.getAsBoolean() && silentQuestions < SILENT_QUESTIONS_MAX;
+    }
+
+    private void ask(TcpTransport asked) {
+        silentQuestions++;
+        asked.send(new Command.Hello())
+                .map(
+                        reply ->
+                                reply instanceof Reply.Json json
+                                        && VerbClient.json(json).getBoolean("throttled", false))
+                .otherwise(false)
+                .onSuccess(answer -> onAnswer(asked, answer));
+    }
+
+    private void onAnswer(TcpTransport asked, boolean saysThrottled) {
+        if (!asked.equals(connection)) {
+            return;
+        }
+        if (saysThrottled && hasReason()) {
+            isThrottled = true;
+            stopClocks.accept(2 * INTERVAL_NANOS);
+            Contexts.after(
+                    context, TimeUnit.NANOSECONDS.toMillis(INTERVAL_NANOS), () -> ask(asked));
+        } else {
+            stop();
+        }
+    }
+
+    /** The slow connection has received a reply, or has been replaced. */
+    void onProgress() {
+        silentQuestions = 0;
+    }
+
+    void stop() {
+        isThrottled = false;
+        if (connection != null) {
+            connection.closeNow();
+            connection = null;
+        }
+    }
+}
