@@ -1,5 +1,6 @@
 package io.walrus.bench.aging;
 
+import io.walrus.bench.Comparison;
 import io.walrus.bench.machine.Machine;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -1,10 +1,13 @@
 package io.walrus.bench.aging;
 
 import io.vertx.core.json.JsonObject;
-import io.walrus.bench.aging.Comparison.Figure;
-import io.walrus.bench.aging.Comparison.Side;
+import io.walrus.bench.Comparison;
+import io.walrus.bench.Comparison.Figure;
+import io.walrus.bench.Comparison.Side;
+import io.walrus.bench.SteadyAppends;
 import io.walrus.bench.machine.Machine;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.report.ReportJson;
@@ -14,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -69,7 +73,7 @@ final class BackgroundRow {
     }
 
     private void warmUp(AgingCluster cluster) throws Exception {
-        try (var appends = new SteadyAppends(cluster)) {
+        try (var appends = steadyAppends(cluster)) {
             long startNanos = System.nanoTime();
             Duration time = options.window;
             cluster.await(
@@ -163,7 +167,7 @@ final class BackgroundRow {
     }
 
     private void measure(AgingCluster cluster, Work work, Side side) throws Exception {
-        try (var appends = new SteadyAppends(cluster)) {
+        try (var appends = steadyAppends(cluster)) {
             Thread.sleep(LEAD_IN_MILLIS);
             boolean isWorking = side == Side.SUBJECT;
             double doneBefore = work.done().call();
@@ -215,5 +219,19 @@ final class BackgroundRow {
                     return hasBegun;
                 });
         return idleNanos.get();
+    }
+
+    /** Appends in turn to each partition of a topic. */
+    private static SteadyAppends steadyAppends(AgingCluster cluster) {
+        String topic = "foreground";
+        int partitions = 3;
+        cluster.call(client -> client.setPartitions(topic, partitions));
+        var turn = new AtomicInteger();
+        return new SteadyAppends(
+                cluster.vertx(),
+                entry -> {
+                    String name = new Partition(topic, turn.getAndIncrement() % partitions).name();
+                    return cluster.send(client -> client.append(name, entry));
+                });
     }
 }

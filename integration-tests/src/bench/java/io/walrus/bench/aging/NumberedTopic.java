@@ -2,6 +2,7 @@ package io.walrus.bench.aging;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.bench.Comparison;
 import io.walrus.bench.machine.Machine;
 import io.walrus.client.Entry;
 import io.walrus.client.EntryBatch;

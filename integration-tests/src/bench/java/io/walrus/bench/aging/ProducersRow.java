@@ -1,7 +1,8 @@
 package io.walrus.bench.aging;
 
-import io.walrus.bench.aging.Comparison.Figure;
-import io.walrus.bench.aging.Comparison.Side;
+import io.walrus.bench.Comparison;
+import io.walrus.bench.Comparison.Figure;
+import io.walrus.bench.Comparison.Side;
 import io.walrus.protocol.Partition;
 import java.time.Duration;
 import java.util.ArrayList;

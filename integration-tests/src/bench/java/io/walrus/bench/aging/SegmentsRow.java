@@ -1,8 +1,9 @@
 package io.walrus.bench.aging;
 
+import io.walrus.bench.Comparison;
+import io.walrus.bench.Comparison.Figure;
+import io.walrus.bench.Comparison.Side;
 import io.walrus.bench.Spread;
-import io.walrus.bench.aging.Comparison.Figure;
-import io.walrus.bench.aging.Comparison.Side;
 import io.walrus.bench.machine.Machine;
 import io.walrus.client.WalrusClient;
 import java.time.Duration;

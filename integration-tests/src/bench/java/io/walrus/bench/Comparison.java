@@ -1,7 +1,5 @@
-package io.walrus.bench.aging;
+package io.walrus.bench;
 
-import io.walrus.bench.Spread;
-import io.walrus.bench.Table;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,18 +8,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** The figures and failures of one row, which compares two sides. One thread uses it. */
-final class Comparison {
+public final class Comparison {
     /** The young or undisturbed cluster, and the one that is compared with it. */
-    enum Side {
+    public enum Side {
         REFERENCE,
         SUBJECT;
 
         /** Returns both sides, in an order that alternates between rounds. */
-        static List<Side> inRound(int round) {
+        public static List<Side> inRound(int round) {
             return round % 2 == 1 ? List.of(REFERENCE, SUBJECT) : List.of(SUBJECT, REFERENCE);
         }
 
-        <T> T of(List<T> pair) {
+        public <T> T of(List<T> pair) {
             return pair.get(this == REFERENCE ? 0 : 1);
         }
     }
@@ -29,19 +27,23 @@ final class Comparison {
     /**
      * A line of the table, with the targets for its median ratio and the subject's largest value.
      */
-    record Figure(String title, double ratioMax, double valueMax) {
-        static final double ANY = Double.POSITIVE_INFINITY;
+    public record Figure(String title, double ratioMin, double ratioMax, double valueMax) {
+        public static final double ANY = Double.POSITIVE_INFINITY;
 
-        Figure(String title, double ratioMax) {
+        public Figure(String title, double ratioMax) {
             this(title, ratioMax, ANY);
         }
 
-        Figure(String title) {
+        public Figure(String title, double ratioMax, double valueMax) {
+            this(title, 0, ratioMax, valueMax);
+        }
+
+        public Figure(String title) {
             this(title, ANY);
         }
     }
 
-    interface Step {
+    public interface Step {
         void run() throws Exception;
     }
 
@@ -58,28 +60,28 @@ final class Comparison {
     private long lastNoteNanos = startNanos;
     private int round;
 
-    Comparison(String row, PrintStream progress) {
+    public Comparison(String row, PrintStream progress) {
         this.row = row;
         this.progress = progress;
     }
 
-    void nameSides(String reference, String subject) {
+    public void nameSides(String reference, String subject) {
         sideNames = List.of(reference, subject);
     }
 
     /** Ratios are taken within a round. */
-    void beginRound(int number) {
+    public void beginRound(int number) {
         round = number;
         note("round " + number);
     }
 
-    void add(Figure figure, Side side, double value) {
+    public void add(Figure figure, Side side, double value) {
         samples.add(new Sample(figure, side, round, value));
         note(side.of(sideNames) + ": " + figure.title() + ": " + Table.number(value));
     }
 
     /** Runs a step, and records its failure instead of throwing it. */
-    void attempt(String what, Step step) {
+    public void attempt(String what, Step step) {
         try {
             step.run();
         } catch (Exception failure) {
@@ -88,12 +90,12 @@ final class Comparison {
         }
     }
 
-    void fail(String reason) {
+    public void fail(String reason) {
         failures.add(reason);
         note("FAILED: " + reason);
     }
 
-    void note(String line) {
+    public void note(String line) {
         lastNoteNanos = System.nanoTime();
         progress.printf(
                 "%s, %d s: %s%n",
@@ -101,22 +103,22 @@ final class Comparison {
     }
 
     /** Prints the line if nothing has been printed for ten seconds. */
-    void noteSometimes(Callable<String> line) throws Exception {
+    public void noteSometimes(Callable<String> line) throws Exception {
         if (System.nanoTime() - lastNoteNanos >= PROGRESS_NANOS) {
             note(line.call());
         }
     }
 
-    boolean hasFailed() {
+    public boolean hasFailed() {
         return !failures.isEmpty();
     }
 
-    boolean meetsTargets() {
+    public boolean meetsTargets() {
         return figures().allMatch(this::meetsTarget);
     }
 
     /** Returns a Markdown table of medians, each with its minimum and maximum. */
-    String table() {
+    public String table() {
         var table = new StringBuilder("\n### " + row + "\n\n");
         table.append("| | " + String.join(" | ", sideNames) + " | ratio | target |\n");
         table.append("|---|---:|---:|---:|---|\n");
@@ -143,21 +145,23 @@ final class Comparison {
 
     private String verdict(Figure figure) {
         List<String> limits = new ArrayList<>();
+        if (figure.ratioMin() > 0) {
+            limits.add("at least " + figure.ratioMin() + " times");
+        }
         if (Double.isFinite(figure.ratioMax())) {
-            limits.add(figure.ratioMax() + " times");
+            limits.add("at most " + figure.ratioMax() + " times");
         }
         if (Double.isFinite(figure.valueMax())) {
-            limits.add(Table.number(figure.valueMax()));
+            limits.add("at most " + Table.number(figure.valueMax()));
         }
         return limits.isEmpty()
                 ? ""
-                : "at most "
-                        + String.join(" and ", limits)
-                        + (meetsTarget(figure) ? ": met" : ": MISSED");
+                : String.join(" and ", limits) + (meetsTarget(figure) ? ": met" : ": MISSED");
     }
 
     private boolean meetsTarget(Figure figure) {
         return isWithin(ratios(figure).median(), figure.ratioMax())
+                && (figure.ratioMin() == 0 || ratios(figure).median() >= figure.ratioMin())
                 && isWithin(values(figure, Side.SUBJECT).max(), figure.valueMax());
     }
 

@@ -1,0 +1,195 @@
+package io.walrus.bench.teams;
+
+import io.walrus.bench.Comparison;
+import io.walrus.bench.Comparison.Figure;
+import io.walrus.bench.Comparison.Side;
+import io.walrus.bench.SteadyAppends;
+import io.walrus.bench.machine.Machine;
+import io.walrus.bench.teams.Traffic.Kind;
+import io.walrus.client.WalrusClient;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Objects;
+
+/**
+ * The {@code teams} suite. The exit code is 1 if a row failed or {@code --check} found a missed
+ * target, and 2 for bad arguments.
+ */
+public final class TeamsBench {
+    private static final List<String> ROWS = List.of("acls", "quotas");
+    private static final String USAGE =
+            """
+            usage: teams [options]   what ACLs cost, and how well quotas work
+              --rows a,b       only these of acls, quotas
+              --list           print the names of the rows
+              --rounds N       alternating rounds (5)
+              --millis N       the window of each measurement (1500)
+              --check          exit with 1 if a target is missed
+              --dir DIR        where the node stores its data (target/bench-data)
+              --results DIR    where the tables and the log go (target/bench-results)
+              --quick          one short round: a smoke test
+            """;
+
+    private static final int QUOTA_BYTES = 2_000_000;
+
+    private List<String> rows = ROWS;
+    private int rounds = 5;
+    private int windowMillis = 1_500;
+    private boolean check;
+    private boolean listsRows;
+    private Path dir = Path.of("target", "bench-data");
+    private Path results = Path.of("target", "bench-results");
+
+    private TeamsBench(Iterator<String> arguments) {
+        while (arguments.hasNext()) {
+            String name = arguments.next();
+            switch (name) {
+                case "--rows" -> rows = List.of(arguments.next().split(",", -1));
+                case "--list" -> listsRows = true;
+                case "--rounds" -> rounds = Integer.parseInt(arguments.next());
+                case "--millis" -> windowMillis = Integer.parseInt(arguments.next());
+                case "--check" -> check = true;
+                case "--dir" -> dir = Path.of(arguments.next());
+                case "--results" -> results = Path.of(arguments.next());
+                case "--quick" -> {
+                    rounds = 1;
+                    windowMillis = 300;
+                }
+                default -> throw new IllegalArgumentException("unknown option: " + name);
+            }
+        }
+        if (!ROWS.containsAll(rows) || rounds < 1 || windowMillis < 100) {
+            throw new IllegalArgumentException(
+                    "expected some of %s, at least 1 round and 100 ms, got %s, %d and %d"
+                            .formatted(ROWS, rows, rounds, windowMillis));
+        }
+    }
+
+    /** Runs the suite and returns the exit code. */
+    public static int run(String[] args, PrintStream out, PrintStream progress) throws IOException {
+        TeamsBench bench;
+        try {
+            bench = new TeamsBench(List.of(args).listIterator(1));
+        } catch (IllegalArgumentException | NoSuchElementException bad) {
+            progress.println(
+                    Objects.requireNonNullElse(bad.getMessage(), "the last option needs a value")
+                            + "\n"
+                            + USAGE);
+            return 2;
+        }
+        if (bench.listsRows) {
+            ROWS.forEach(out::println);
+            return 0;
+        }
+        Path file =
+                Files.createDirectories(bench.results)
+                        .resolve("teams-" + System.currentTimeMillis() + ".md");
+        String heading =
+                Machine.describe(bench.dir) + "\nCommand: `" + String.join(" ", args) + "`\n";
+        Machine.warnIfBusy(progress);
+        var comparison = new Comparison("teams", progress);
+        comparison.attempt("the suite", () -> bench.measure(comparison));
+        out.print(heading + comparison.table());
+        Files.writeString(file, heading + comparison.table());
+        return comparison.hasFailed() || (bench.check && !comparison.meetsTargets()) ? 1 : 0;
+    }
+
+    private void measure(Comparison comparison) throws Exception {
+        try (var node = new SharedNode(dir, results)) {
+            node.createUsersAndTopics();
+            for (Kind kind : Kind.values()) {
+                throughput(node, kind, 2L * windowMillis);
+            }
+            if (rows.contains("acls")) {
+                measureAcls(node, comparison);
+            }
+            if (rows.contains("quotas")) {
+                measureQuotas(node, comparison);
+            }
+        }
+    }
+
+    private void measureAcls(SharedNode node, Comparison comparison) throws Exception {
+        for (int round = 1; round <= rounds; round++) {
+            comparison.beginRound(round);
+            for (Side side : Side.inRound(round)) {
+                node.setAcls(side.of(List.of(0, SharedNode.ACLS)));
+                for (Kind kind : Kind.values()) {
+                    var figure =
+                            new Figure(
+                                    kind.title + ": MB/s with 2 and 10,000 ACLs",
+                                    0.97,
+                                    Figure.ANY,
+                                    Figure.ANY);
+                    comparison.add(figure, side, throughput(node, kind, windowMillis) / 1e6);
+                }
+            }
+        }
+    }
+
+    private static double throughput(SharedNode node, Kind kind, long millis)
+            throws InterruptedException {
+        try (var traffic = new Traffic(node, kind, SharedNode.SMALL_TOPIC, 100)) {
+            traffic.awaitBytes(1 << 20);
+            return traffic.bytesPerSecond(millis);
+        }
+    }
+
+    private void measureQuotas(SharedNode node, Comparison comparison) throws Exception {
+        node.setAcls(0);
+        node.setQuotas(QUOTA_BYTES);
+        WalrusClient other = node.connect(SharedNode.OTHER);
+        try (var appends =
+                new SteadyAppends(
+                        node.vertx, entry -> other.append(SharedNode.OTHER_TOPIC, entry))) {
+            Thread.sleep(windowMillis);
+            for (int round = 1; round <= rounds; round++) {
+                comparison.beginRound(round);
+                for (Kind kind : Kind.values()) {
+                    var p99 =
+                            new Figure(
+                                    kind.title + ": another user's p99 in ms, idle and meanwhile",
+                                    1.5);
+                    for (Side side : Side.inRound(round)) {
+                        double[] millis =
+                                side == Side.SUBJECT
+                                        ? whileThrottled(node, kind, appends, comparison)
+                                        : whileIdle(appends);
+                        comparison.add(p99, side, millis[millis.length * 99 / 100]);
+                    }
+                }
+            }
+        }
+    }
+
+    private double[] whileIdle(SteadyAppends appends) throws InterruptedException {
+        long startNanos = System.nanoTime();
+        Thread.sleep(windowMillis);
+        return appends.millisSince(startNanos);
+    }
+
+    /** Records the throttled rate, and returns the other user's latencies. */
+    private double[] whileThrottled(
+            SharedNode node, Kind kind, SteadyAppends appends, Comparison comparison)
+            throws InterruptedException {
+        try (var traffic = new Traffic(node, kind, SharedNode.LARGE_TOPIC, 1_000)) {
+            // The window starts after the burst of one second that an idle user has saved.
+            traffic.awaitBytes(QUOTA_BYTES * 3 / 2);
+            long startNanos = System.nanoTime();
+            var rate =
+                    new Figure(
+                            kind.title + ": MB/s of the quota and of the client",
+                            0.9,
+                            1.1,
+                            Figure.ANY);
+            comparison.add(rate, Side.REFERENCE, QUOTA_BYTES / 1e6);
+            comparison.add(rate, Side.SUBJECT, traffic.bytesPerSecond(windowMillis) / 1e6);
+            return appends.millisSince(startNanos);
+        }
+    }
+}
