@@ -136,6 +136,12 @@
       <groupId>io.airlift</groupId>
       <artifactId>aircompressor</artifactId>
     </dependency>
+    <!-- Verifies OIDC tokens. An embedded node needs it only with the option oidcIssuer. -->
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>nimbus-jose-jwt</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Compresses sealed segments. An embedded node without it uses the JDK's Deflater. -->
     <dependency>
       <groupId>com.github.luben</groupId>

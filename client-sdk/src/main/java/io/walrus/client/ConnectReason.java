@@ -24,6 +24,9 @@ final class ConnectReason {
     }
 
     static String advice(Throwable failure) {
+        if (failure instanceof Handshake.LoginFailure) {
+            return "";
+        }
         if (failure instanceof UnknownHostException) {
             return "; check the spelling, and that DNS or /etc/hosts resolves it on this machine";
         }

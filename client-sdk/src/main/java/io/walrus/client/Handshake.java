@@ -6,8 +6,11 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetSocket;
+import io.walrus.internal.PasswordToken;
+import io.walrus.internal.WebTokens;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.FrameHandler;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.FrameRefused;
@@ -15,6 +18,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyParser;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Authenticates a new connection and applies a {@link ServerCheck}, before any other request is
@@ -22,22 +26,49 @@ import java.util.Deque;
  */
 final class Handshake implements FrameHandler {
 
-    private final ServerCheck check;
+    /** The client has no token, or the server has refused it. */
+    static final class LoginFailure extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        /** The server's final refusal, or null if another attempt may succeed. */
+        final transient Reply.@Nullable Err refusal;
+
+        LoginFailure(String message, Reply.@Nullable Err refusal) {
+            super(message, null, false, false);
+            this.refusal = refusal;
+        }
+    }
+
+    private final @Nullable ServerCheck check;
     private final Deque<Command> unanswered = new ArrayDeque<>();
     private final Promise<Void> verified = Promise.promise();
 
-    private Handshake(ServerCheck check) {
+    private Handshake(@Nullable ServerCheck check) {
         this.check = check;
+    }
+
+    /** A node checks a token of its file at once, but may be too busy for any other login. */
+    static boolean isNeeded(WalrusClientOptions options) {
+        return options.getServerCheck() != null
+                || options.suppliedTokens() != null
+                || PasswordToken.parse(options.getToken()).isPresent()
+                || WebTokens.looksLikeOne(options.getToken());
     }
 
     /** Succeeds if the server accepts the token and passes the check; else closes the socket. */
     static Future<Void> run(
-            Vertx vertx, NetSocket socket, WalrusClientOptions options, ServerCheck check) {
+            Vertx vertx,
+            NetSocket socket,
+            WalrusClientOptions options,
+            String token,
+            @Nullable ServerCheck check) {
         var handshake = new Handshake(check);
-        if (!options.getToken().isEmpty()) {
-            handshake.unanswered.add(new Command.Auth(options.getToken()));
+        if (!token.isEmpty()) {
+            handshake.unanswered.add(new Command.Auth(token));
         }
-        handshake.unanswered.add(new Command.Hello());
+        if (check != null) {
+            handshake.unanswered.add(new Command.Hello());
+        }
         return handshake.start(vertx, socket, options.getRequestTimeoutMillis());
     }
 
@@ -67,7 +98,11 @@ final class Handshake implements FrameHandler {
         try {
             Reply reply = ReplyParser.parse(request.verb(), bytes, start, end);
             if (reply instanceof Reply.Err err) {
-                verified.tryFail("the server refused " + request.verb() + ": " + err.message());
+                String why = "the server refused " + request.verb() + ": " + err.message();
+                boolean isFinal = check == null && err.code() == ErrorCode.UNAUTHORIZED;
+                verified.tryFail(new LoginFailure(why, isFinal ? err : null));
+            } else if (check == null) {
+                verified.tryComplete();
             } else if (unanswered.isEmpty()) {
                 check.mismatch(new JsonObject(((Reply.Json) reply).text()))
                         .ifPresentOrElse(verified::tryFail, verified::tryComplete);

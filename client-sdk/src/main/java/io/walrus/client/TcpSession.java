@@ -114,6 +114,14 @@ final class TcpSession implements FrameHandler {
         }
     }
 
+    /** Writes an AUTH ahead of the waiting requests, whatever the limits are. */
+    void writeLogin(PendingRequest auth) {
+        Buffer out = Buffer.buffer();
+        CommandWriter.append(out, auth.command, frameBytesMax);
+        inFlight.add(auth);
+        socket.write(out);
+    }
+
     private Command onTheWire(PendingRequest request) {
         Command other = compression.replacementOf(request.command);
         if (other != null && other.unpinned() instanceof BatchCommand.Read read) {

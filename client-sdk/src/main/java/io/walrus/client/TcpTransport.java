@@ -77,6 +77,11 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     private final Deque<PendingRequest> waiting = new ArrayDeque<>();
     private NetClient net;
     private TcpSession session;
+
+    /** The token with which the latest connection was opened. */
+    private String token = "";
+
+    private Runnable stopRenewal = () -> {};
     private boolean connecting;
     private boolean ending;
     private boolean timerIsSet;
@@ -324,6 +329,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             session = null;
             probe.stop();
             probe.onProgress();
+            stopRenewal.run();
         }
         String whyThere = why + " (" + from.address() + ")";
         connectFailures.lost(from.address(), why);
@@ -393,6 +399,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         verticleEnd.cancel();
         probe.stop();
         bypass.close();
+        stopRenewal.run();
         TcpSession last = session;
         session = null;
         if (last != null) {
@@ -434,22 +441,31 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         // A proxy resolves the name itself.
         boolean isProxied = options.getNetClientOptions().getProxyOptions() != null;
         (isProxied ? Future.succeededFuture(address) : hosts.resolve(address))
-                .compose(this::open)
+                .compose(resolved -> nextToken().compose(next -> open(resolved, next)))
                 .onComplete(
                         socket -> onConnected(socket, address),
                         failure -> onConnectFailed(address, failure, tried));
     }
 
-    private Future<NetSocket> open(SocketAddress resolved) {
+    private Future<String> nextToken() {
+        SuppliedTokens supplied = options.suppliedTokens();
+        return supplied == null
+                ? Future.succeededFuture(options.getToken())
+                : Future.fromCompletionStage(
+                        supplied.get(options.getRequestTimeoutMillis()), context);
+    }
+
+    private Future<NetSocket> open(SocketAddress resolved, String nextToken) {
         if (ended.future().isComplete()) {
             return Future.failedFuture("the client is closed");
         }
         ServerCheck check = options.getServerCheck() == null ? null : this::checkServer;
+        token = nextToken;
         Future<NetSocket> opened = net().connect(resolved);
-        return check == null
-                ? opened
-                : opened.compose(
-                        socket -> Handshake.run(vertx, socket, options, check).map(socket));
+        return Handshake.isNeeded(options)
+                ? opened.compose(
+                        socket -> Handshake.run(vertx, socket, options, token, check).map(socket))
+                : opened;
     }
 
     private void onConnected(NetSocket socket, SocketAddress address) {
@@ -463,25 +479,35 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         heardNanos = nanoClock.getAsLong();
         probedNanos = heardNanos;
         session = fresh;
-        if (!options.getToken().isEmpty() && options.getServerCheck() == null) {
-            authenticate(fresh);
+        SuppliedTokens supplied = options.suppliedTokens();
+        if (supplied != null) {
+            var renewal =
+                    new TokenRenewal(
+                            context,
+                            supplied,
+                            options.getRequestTimeoutMillis(),
+                            token,
+                            next -> authenticate(fresh, next));
+            stopRenewal = renewal::stop;
+        } else if (!token.isEmpty() && !Handshake.isNeeded(options)) {
+            authenticate(fresh, token);
         }
         pump();
     }
 
-    private void authenticate(TcpSession fresh) {
-        Deque<PendingRequest> first = new ArrayDeque<>();
+    private Future<Reply> authenticate(TcpSession open, String text) {
         PendingRequest auth =
                 new PendingRequest(
-                        new Command.Auth(options.getToken()),
+                        new Command.Auth(text),
                         0,
                         nanoClock.getAsLong(),
                         options.getRequestTimeoutMillis(),
                         context);
         gate.enterBeyondLimit();
         setDeadline(auth);
-        first.add(auth);
-        fresh.write(first);
+        open.writeLogin(auth);
+        watchTheClock();
+        return auth.promise.future();
     }
 
     @Override
@@ -503,6 +529,10 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         options.getMetrics().connectionFailed();
         connectFailures.refused(address.toString(), failure);
         addressIndex = (addressIndex + 1) % addresses.size();
+        if (failure instanceof Handshake.LoginFailure login && login.refusal != null) {
+            onLoginRefused(login.refusal);
+            return;
+        }
         if (tried + 1 < addresses.size()) {
             connect(tried + 1);
             return;
@@ -514,6 +544,21 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             failedRounds = 0;
             failWaiting(failure);
         }
+        pump();
+    }
+
+    /** The waiting requests get the reason, and never run as an anonymous client's. */
+    private void onLoginRefused(Reply.Err refusal) {
+        SuppliedTokens supplied = options.suppliedTokens();
+        if (supplied != null) {
+            supplied.refused(token);
+        }
+        failedRounds++;
+        connecting = false;
+        for (PendingRequest request = waiting.poll(); request != null; request = waiting.poll()) {
+            delivery.reply(request, refusal);
+        }
+        delivery.flush();
         pump();
     }
 

@@ -1,13 +1,16 @@
 package io.walrus.client;
 
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.tracing.TracingPolicy;
+import io.walrus.internal.PasswordToken;
 import io.walrus.protocol.FrameParser;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +44,7 @@ public final class WalrusClientOptions {
     private long pendingBytesMax = 64L << 20;
     private int frameBytesMax = FrameParser.FRAME_BYTES_MAX;
     private String token = "";
+    private @Nullable SuppliedTokens suppliedTokens;
     private boolean storedOnce = true;
     private boolean straightToLeaders = true;
     private Compression compression = Compression.NONE;
@@ -79,6 +83,7 @@ public final class WalrusClientOptions {
         pendingBytesMax = other.pendingBytesMax;
         frameBytesMax = other.frameBytesMax;
         token = other.token;
+        suppliedTokens = other.suppliedTokens;
         storedOnce = other.storedOnce;
         straightToLeaders = other.straightToLeaders;
         compression = other.compression;
@@ -287,10 +292,57 @@ public final class WalrusClientOptions {
         return token;
     }
 
-    /** Sets the token that authenticates each connection. */
+    /**
+     * Sets the token that authenticates each connection, in place of a login or a token supplier.
+     */
     public WalrusClientOptions setToken(String token) {
         this.token = token;
+        this.suppliedTokens = null;
         return this;
+    }
+
+    /**
+     * Logs in as a user of the cluster. The name and the password become the {@linkplain
+     * #getToken() token}, which only TLS encrypts.
+     *
+     * @throws IllegalArgumentException if either is empty, or the name contains a colon
+     */
+    public WalrusClientOptions setLogin(String user, String password) {
+        if (user.isEmpty() || user.contains(":") || password.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "a login needs a user name without a colon, and a password that is not empty");
+        }
+        return setToken(new PasswordToken(user, password).text());
+    }
+
+    /** Returns the token supplier, or null if there is none, which is the default. */
+    public @Nullable Supplier<Future<String>> getTokenSupplier() {
+        return suppliedTokens == null ? null : suppliedTokens.supplier();
+    }
+
+    /**
+     * Sets a source of tokens that expire, such as an OpenID Connect provider, in place of a fixed
+     * token. This option has no JSON form.
+     *
+     * <p>The client calls the supplier before its first connection, and again when half of a
+     * token's remaining time has passed, or after a minute if the token is not a JWT with an
+     * expiry. It sends each new token on all open connections. While the supplier fails, the client
+     * uses the previous token until that expires.
+     *
+     * <p>The supplier runs on an event loop, so it must not block, and it must answer within the
+     * request timeout. Copies of these options share its tokens.
+     */
+    public WalrusClientOptions setTokenSupplier(Supplier<Future<String>> tokenSupplier) {
+        this.suppliedTokens =
+                new SuppliedTokens(
+                        Objects.requireNonNull(tokenSupplier, "tokenSupplier"),
+                        System::currentTimeMillis);
+        this.token = "";
+        return this;
+    }
+
+    @Nullable SuppliedTokens suppliedTokens() {
+        return suppliedTokens;
     }
 
     /**

@@ -137,6 +137,10 @@ public enum HealthCode {
             Severity.RISK,
             "A restore from a backup is unfinished",
             "Wait for 'walrus restore', run it again, or abandon it with 'walrus restore --abort'"),
+    OIDC_PROVIDER_DOWN(
+            Severity.RISK,
+            "Node {node} cannot fetch the keys of the OIDC provider, so it uses those that it already has",
+            "Check the provider and the node's OIDC options"),
     OTHER(
             Severity.RISK,
             "Node {node} reports a problem that this release does not know",

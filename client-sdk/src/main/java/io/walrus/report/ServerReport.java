@@ -11,7 +11,8 @@ import java.util.Optional;
  * @param frameMarginBytes how much longer a request may be if it asks for the margin
  * @param recordBytesMax the size of the largest record from Kafka; 0 without a Kafka port
  * @param records whether the cluster has enabled records
- * @param auth whether a token is required
+ * @param auth whether this listener requires a login
+ * @param logins the login methods that this listener accepts; empty for an older node
  */
 public record ServerReport(
         String server,
@@ -24,4 +25,5 @@ public record ServerReport(
         boolean records,
         boolean auth,
         List<String> verbs,
-        List<String> prefixes) {}
+        List<String> prefixes,
+        List<String> logins) {}

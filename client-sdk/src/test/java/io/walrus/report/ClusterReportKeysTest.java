@@ -55,7 +55,7 @@ final class ClusterReportKeysTest {
                 """
                 {"server":"walrus","version":"v","node":1,"store":"s","frame_bytes_max":1,
                  "frame_margin_bytes":2,"record_bytes_max":0,"records":false,"auth":false,
-                 "verbs":["PUT"],"prefixes":["FOR"]}""");
+                 "verbs":["PUT"],"prefixes":["FOR"],"logins":["token"]}""");
     }
 
     @Test

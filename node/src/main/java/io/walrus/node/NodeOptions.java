@@ -26,6 +26,7 @@ import io.walrus.node.assembly.options.Advertised;
 import io.walrus.node.assembly.options.ListenerOptions;
 import io.walrus.node.assembly.options.ListenerText;
 import io.walrus.node.assembly.options.NodeOption;
+import io.walrus.node.assembly.options.OidcSettings;
 import io.walrus.node.assembly.options.OptionRules;
 import io.walrus.node.assembly.options.OptionValues;
 import io.walrus.node.assembly.options.OptionsText;
@@ -136,6 +137,12 @@ import java.util.function.Consumer;
  *     as {@code outside kafka-port=9094 logins=scram+oidc}
  * @param logins the login methods of the default listener, or empty for {@code token}, {@code
  *     password}, {@code scram} and {@code oidc}
+ * @param oidcIssuer the issuer of the OpenID Connect tokens that clients may log in with, or empty
+ *     for none; it needs the library {@code com.nimbusds:nimbus-jose-jwt}
+ * @param oidcJwksUrl the address of the provider's keys, or empty to discover it from the issuer
+ * @param oidcAudience the audience that an OIDC token must name
+ * @param oidcUserClaim the claim of an OIDC token that contains the user name
+ * @param tlsPrincipalRules the rules that map a client certificate's subject to a user name
  * @param scrubIntervalMillis the time between two scrubs, which check this node's segments for
  *     damage; 0 scrubs only on request
  * @param scrubRate the maximum number of bytes per second that a scrub reads on this node, or eight
@@ -195,6 +202,11 @@ public record NodeOptions(
         long compressionRate,
         List<String> listeners,
         List<String> logins,
+        String oidcIssuer,
+        String oidcJwksUrl,
+        String oidcAudience,
+        String oidcUserClaim,
+        String tlsPrincipalRules,
         long scrubIntervalMillis,
         long scrubRate) {
 
@@ -241,6 +253,7 @@ public record NodeOptions(
         OptionRules.checkTls(tlsCert, tlsKey, tlsCa, httpTls);
         OptionRules.checkSecret(clusterSecret);
         OptionRules.checkTokens(tokensFile, clusterSecret);
+        new OidcSettings(oidcIssuer, oidcJwksUrl, oidcAudience, oidcUserClaim).check(clusterSecret);
         KAFKA_PORT.check(kafkaPort);
         KAFKA_PARTITIONS.check(kafkaPartitions);
         KAFKA_REBALANCE_DELAY_MILLIS.check(kafkaRebalanceDelayMillis);
@@ -374,6 +387,11 @@ public record NodeOptions(
                 compressionRate,
                 List.of(),
                 List.of(),
+                "",
+                "",
+                "",
+                (String) NodeOption.OIDC_USER_CLAIM.byDefault(),
+                (String) NodeOption.TLS_PRINCIPAL_RULES.byDefault(),
                 (long) NodeOption.SCRUB_INTERVAL_MILLIS.byDefault(),
                 (long) NodeOption.SCRUB_RATE.byDefault());
     }
@@ -788,6 +806,11 @@ public record NodeOptions(
         public long compressionRate;
         public List<String> listeners;
         public List<String> logins;
+        public String oidcIssuer;
+        public String oidcJwksUrl;
+        public String oidcAudience;
+        public String oidcUserClaim;
+        public String tlsPrincipalRules;
         public long scrubIntervalMillis;
         public long scrubRate;
     }

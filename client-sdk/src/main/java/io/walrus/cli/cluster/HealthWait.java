@@ -39,7 +39,8 @@ final class HealthWait {
             Set.of(
                     HealthCode.LIMIT_REACHED.label(),
                     HealthCode.MEMORY_EXHAUSTED.label(),
-                    HealthCode.COMPACTION_STALLED.label());
+                    HealthCode.COMPACTION_STALLED.label(),
+                    HealthCode.OIDC_PROVIDER_DOWN.label());
 
     /** The first of the checks that have passed in a row, and when it ended. */
     private record Streak(MetricsReport first, long sinceNanos) {}

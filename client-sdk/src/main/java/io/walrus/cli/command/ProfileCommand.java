@@ -9,6 +9,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ConnectionOptions;
 import io.walrus.cli.connection.ConnectionSetting;
 import io.walrus.cli.connection.ConnectionSettings;
+import io.walrus.cli.connection.Credentials;
 import io.walrus.cli.connection.Profiles;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
@@ -40,7 +41,7 @@ public final class ProfileCommand extends Subcommand.Parent {
     @Command(
             name = "create",
             description =
-                    "Create a profile. It stores a copy of the token, and the paths of the TLS files.",
+                    "Create a profile. It stores a copy of the token or password, and the paths of the TLS files.",
             mixinStandardHelpOptions = true)
     void create(
             @Parameters(paramLabel = "NAME", description = NAME) String name,
@@ -58,13 +59,7 @@ public final class ProfileCommand extends Subcommand.Parent {
                     ExitCode.REFUSED,
                     "profile " + name + " already exists; add --replace to replace it");
         }
-        // This reads the token once, since it may come from a pipe, and checks the other settings.
-        String token = flags.clientOptions().getToken();
-        profiles()
-                .write(
-                        name,
-                        flags.withFlag(TOKEN_FILE, null)
-                                .withFlag(TOKEN, token.isEmpty() ? null : token));
+        profiles().write(name, Credentials.forProfile(flags));
         if (isUsed || isCurrent(name)) {
             use(name, false);
         } else {
@@ -192,7 +187,7 @@ public final class ProfileCommand extends Subcommand.Parent {
                             text ->
                                     json.put(
                                             setting.key(),
-                                            setting == TOKEN ? FailureWording.HIDDEN : text));
+                                            setting.isSecret() ? FailureWording.HIDDEN : text));
         }
         return json.put(ConnectionSetting.TLS.key(), profile.usesTls())
                 .put("file", profiles().fileOf(name).toString());

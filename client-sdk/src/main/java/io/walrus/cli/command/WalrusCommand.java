@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.connection.ConnectionSetting;
 import io.walrus.cli.connection.ConnectionSettings;
+import io.walrus.cli.connection.Credentials;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.ServerOptions;
 import io.walrus.cli.input.Limits;
@@ -98,6 +99,7 @@ public final class WalrusCommand implements Callable<Integer>, AutoCloseable {
     public ServerConnection connect(CommandLine command, ServerOptions options) {
         ConnectionSettings settings = settings(command, options);
         if (connection == null) {
+            settings = Credentials.prompted(settings, streams);
             connection = new ServerConnection(options.clientOptions(settings, server));
             openedFlags = options.given().over(flags());
             opened = settings;
@@ -138,7 +140,8 @@ public final class WalrusCommand implements Callable<Integer>, AutoCloseable {
 
     /** The options of a client for the server that was named, here or before the command. */
     public WalrusClientOptions clientOptions(CommandLine command, ServerOptions options) {
-        return options.clientOptions(settings(command, options), server);
+        return options.clientOptions(
+                Credentials.prompted(settings(command, options), streams), server);
     }
 
     /** The connection flags before the command's name. */

@@ -25,6 +25,15 @@ public final class ConnectionOptions {
             description = "Authenticate with the token in this file.")
     private @Nullable Path tokenFile;
 
+    @Option(names = "--login", paramLabel = "NAME", description = "Log in as this user.")
+    private @Nullable String login;
+
+    @Option(
+            names = "--login-password-file",
+            paramLabel = "FILE",
+            description = "The password for --login. Default: WALRUS_LOGIN_PASSWORD, or a prompt.")
+    private @Nullable Path loginPasswordFile;
+
     @Option(
             names = "--tls",
             description =
@@ -53,6 +62,8 @@ public final class ConnectionOptions {
         return ConnectionSettings.NONE
                 .withFlag(ConnectionSetting.ADDR, addresses)
                 .withFlag(ConnectionSetting.TOKEN_FILE, tokenFile)
+                .withFlag(ConnectionSetting.LOGIN, login)
+                .withFlag(ConnectionSetting.LOGIN_PASSWORD_FILE, loginPasswordFile)
                 .withFlag(ConnectionSetting.TLS, tls ? "true" : null)
                 .withFlag(ConnectionSetting.TLS_CA, tlsCa)
                 .withFlag(ConnectionSetting.TLS_CERT, tlsCert)

@@ -12,6 +12,12 @@ public enum ConnectionSetting {
     TOKEN("WALRUS_TOKEN"),
     /** A file that contains the token. */
     TOKEN_FILE("WALRUS_TOKEN_FILE"),
+    /** The name of the user who logs in. */
+    LOGIN("WALRUS_LOGIN"),
+    /** That user's password. Like the token, it has no flag. */
+    LOGIN_PASSWORD("WALRUS_LOGIN_PASSWORD"),
+    /** A file that contains the password. */
+    LOGIN_PASSWORD_FILE("WALRUS_LOGIN_PASSWORD_FILE"),
     // The names without CLIENT configure a node, whose environment a command often shares.
     /** Whether to use TLS even if no certificate is named. */
     TLS("WALRUS_CLIENT_TLS"),
@@ -38,7 +44,16 @@ public enum ConnectionSetting {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
+    /** Returns whether the value must never be printed. */
+    public boolean isSecret() {
+        return this == TOKEN || this == LOGIN_PASSWORD;
+    }
+
     boolean isPath() {
-        return this == TOKEN_FILE || this == TLS_CA || this == TLS_CERT || this == TLS_KEY;
+        return this == TOKEN_FILE
+                || this == LOGIN_PASSWORD_FILE
+                || this == TLS_CA
+                || this == TLS_CERT
+                || this == TLS_KEY;
     }
 }

@@ -1,6 +1,7 @@
 package io.walrus.cli.connection;
 
 import static io.walrus.cli.connection.ConnectionSetting.ADDR;
+import static io.walrus.cli.connection.ConnectionSetting.LOGIN_PASSWORD;
 import static io.walrus.cli.connection.ConnectionSetting.PROFILE;
 import static io.walrus.cli.connection.ConnectionSetting.TLS;
 import static io.walrus.cli.connection.ConnectionSetting.TLS_CA;
@@ -122,6 +123,9 @@ public final class ConnectionSettings {
             String text,
             String source,
             Map<String, String> environment) {
+        if (setting == LOGIN_PASSWORD) {
+            return with(setting, text, source);
+        }
         if (setting == TLS) {
             return switch (text.strip().toLowerCase(Locale.ROOT)) {
                 case "true", "1" -> with(TLS, "true", source);
@@ -153,9 +157,7 @@ public final class ConnectionSettings {
         var merged = new ConnectionSettings();
         merged.values.putAll(weaker.values);
         merged.sources.putAll(weaker.sources);
-        if (has(TOKEN) || has(TOKEN_FILE)) {
-            merged.values.keySet().removeAll(List.of(TOKEN, TOKEN_FILE));
-        }
+        merged.values.keySet().removeAll(Credentials.overridden(this, weaker));
         merged.values.putAll(values);
         merged.sources.putAll(sources);
         return merged;
@@ -217,28 +219,8 @@ public final class ConnectionSettings {
 
     /** Reads the files that the settings name. */
     public WalrusClientOptions clientOptions() {
-        return new WalrusClientOptions()
-                .setAddresses(addresses())
-                .setToken(token().orElse(""))
+        return Credentials.addTo(new WalrusClientOptions().setAddresses(addresses()), this)
                 .setNetClientOptions(net());
-    }
-
-    Optional<String> token() {
-        if (!has(TOKEN_FILE)) {
-            return get(TOKEN);
-        }
-        Path file = Path.of(text(TOKEN_FILE));
-        String named = source(TOKEN_FILE) + " " + file;
-        String token;
-        try {
-            token = TextFile.read(file).strip();
-        } catch (IOException failure) {
-            throw misused(named + ": " + TextFile.reasonOf(file, failure));
-        }
-        if (token.isEmpty()) {
-            throw misused(named + " is empty; it must contain a token");
-        }
-        return Optional.of(token);
     }
 
     NetClientOptions net() {
@@ -273,7 +255,7 @@ public final class ConnectionSettings {
         }
     }
 
-    private static CliFailure misused(String message) {
+    static CliFailure misused(String message) {
         return new CliFailure(ExitCode.USAGE, message);
     }
 }

@@ -102,9 +102,13 @@ public final class Profiles {
             if (!profile.has(ConnectionSetting.ADDR)) {
                 throw invalid(name, "expected the key 'addr', found none");
             }
-            if (profile.has(ConnectionSetting.TOKEN) && !PrivateFile.isPrivate(file)) {
-                throw invalid(
-                        name, "other users can access its token; restrict the file with chmod 600");
+            for (ConnectionSetting setting : settings()) {
+                if (setting.isSecret() && profile.has(setting) && !PrivateFile.isPrivate(file)) {
+                    throw invalid(
+                            name,
+                            "other users can access its %s; restrict the file with chmod 600"
+                                    .formatted(setting.key()));
+                }
             }
             return profile;
         } catch (NoSuchFileException missing) {

@@ -7,6 +7,7 @@ import io.walrus.cli.CliAtServer;
 import io.walrus.cli.CliRun;
 import io.walrus.cli.cluster.NodeDrainCommand;
 import io.walrus.cli.output.ExitCode;
+import io.walrus.internal.PasswordToken;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.scripted.ScriptedServer;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -42,6 +44,48 @@ class ProfilesTest extends CliAtServer {
         Path token = Files.writeString(home.resolve("token"), "of-prod\r\n");
         succeed("profile create prod --use --token-file=~/token --addr " + prod.address());
         Files.delete(token);
+    }
+
+    @Test
+    void loginReplacesTheProfilesToken() {
+        assertThat(fail("register t --login bob")).contains("--login needs a password");
+        assertThat(fail("register t --login bob --token-file x")).contains("are both set");
+        environment.put("WALRUS_LOGIN_PASSWORD", " pen ");
+        succeed("register t --login bob");
+
+        assertThat(prod.received())
+                .containsExactly(
+                        new Command.Auth(new PasswordToken("bob", " pen ").text()), REGISTER);
+    }
+
+    @Test
+    void profileKeepsAPasswordHiddenAndOnlyForItsUser() throws IOException {
+        Path file = Files.writeString(home.resolve("password"), " pencil \r\n");
+        succeed(
+                "profile create bob --use --login bob --login-password-file=~/password --addr "
+                        + other.address());
+        Files.delete(file);
+        succeed("register t");
+
+        assertThat(fail("register t --login eve")).contains("needs a password");
+        assertThat(new CliRun().environment(environment).run("profile", "show").out())
+                .contains("login-password")
+                .doesNotContain("pencil");
+        assertThat(other.received())
+                .containsExactly(
+                        new Command.Auth(new PasswordToken("bob", " pencil ").text()), REGISTER);
+    }
+
+    @Test
+    void fileWithAnOidcTokenIsReadAgain() throws IOException {
+        String unsigned = "eyJhbGciOiJFUzI1NiJ9.e30.";
+        Path file = Files.writeString(home.resolve("token"), unsigned + "old");
+        succeed("profile create sso --token-file=~/token --addr " + other.address());
+        var supplier = new Profiles(environment).read("sso").clientOptions().getTokenSupplier();
+
+        Files.writeString(file, unsigned + "new\n");
+
+        assertThat(Objects.requireNonNull(supplier).get().await()).isEqualTo(unsigned + "new");
     }
 
     @Test

@@ -55,7 +55,7 @@ final class ModuleMap {
             cli.load                : client protocol report
             cli.output              : cli client internal protocol report text
             cli.input               : cli.output protocol report text
-            cli.connection          : cli cli.input cli.output client protocol report text
+            cli.connection          : cli cli.input cli.output client internal protocol report text
             cli.command             : cli cli.connection cli.input cli.output client internal protocol report text
             cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal protocol report text
             cli.access              : cli cli.command cli.connection cli.output internal protocol report text
@@ -132,7 +132,7 @@ final class ModuleMap {
             node.adapter.kafka.group : internal metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.coordinator node.operation.kafkagroup node.operation.topic node.operation.transaction node.operation.wait node.plane node.segment node.storage.* node.task protocol report
             node.adapter.kafka.transaction : metadata node.adapter.kafka.api node.adapter.kafka.group node.operation.coordinator node.operation.transaction node.segment node.storage.* node.task protocol report
             node.adapter.kafka.admin : client metadata metadata.raft node.adapter.kafka.api node.adapter.kafka.group node.adapter.spi node.adapter.tcp node.assembly.data node.operation.access node.operation.topic node.operation.upgrade node.plane node.security.access node.segment node.segment.retention node.storage.* node.task protocol report
-            node.security           : node node.assembly.options node.observe.* node.security.access node.security.tls text
+            node.security           : metadata.raft.storage node node.assembly.options node.observe.* node.security.access node.security.tls node.task text
             node.adapter.kafka      : metadata metadata.lease node.adapter.kafka.admin node.adapter.kafka.api node.adapter.kafka.data node.adapter.kafka.group node.adapter.kafka.transaction node.adapter.spi node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task protocol text
             node.command            : cli internal metadata metadata.codec metadata.raft node node.adapter.spi node.assembly.directory node.assembly.options node.command.demo node.command.doctor node.observe.* node.security node.security.access node.storage.* node.task node.task.logging protocol report text wal wal.thread wal.tool
             node.assembly           : internal metadata metadata.lease metadata.raft metadata.raft.classpath node node.adapter.console node.adapter.spi node.adapter.tcp node.adapter.verb node.assembly.data node.assembly.directory node.assembly.maintenance node.assembly.membership node.assembly.options node.observe.* node.operation.group node.operation.kafkagroup node.operation.transaction node.operation.upgrade node.plane node.routing node.routing.peer node.security node.security.access node.segment node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.storage.* node.task node.task.logging protocol report text wal

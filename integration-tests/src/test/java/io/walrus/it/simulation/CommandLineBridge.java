@@ -148,7 +148,7 @@ final class CommandLineBridge implements AutoCloseable {
     /** A real node answers the first four in its session, which the simulation does not have. */
     private Reply answer(Node node, Command request) {
         return switch (request.verb()) {
-            case HELLO -> new Reply.Json(reportsOf(node).hello(false, false));
+            case HELLO -> new Reply.Json(reportsOf(node).hello(false, List.of("anonymous"), false));
             case TOPICS -> new Reply.Json(reportsOf(node).topics(name -> true));
             case METRICS -> new Reply.Json(withOwnAddress(reportsOf(node).metrics()));
             case STATE -> state(node, ((Command.State) request).topic());

@@ -40,6 +40,7 @@ import io.walrus.node.security.PeerToken;
 import io.walrus.node.security.PortTls;
 import io.walrus.node.security.SecurityFiles;
 import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.LoginChecks;
 import io.walrus.node.security.access.Quotas;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
@@ -173,6 +174,8 @@ public final class NodeWiring {
                 .compose(usable -> folders.check())
                 .compose(matching -> openStorage())
                 .compose(opened -> folders.adopt())
+                .compose(adopted -> security.startLogins(vertx, scheduler))
+                .map(this::useLogins)
                 .compose(adopted -> listeners.reserve())
                 .compose(held -> watchDisk())
                 .compose(watched -> console.open(this::deployConsole, tls.forServer()))
@@ -202,6 +205,11 @@ public final class NodeWiring {
 
     AccessControl access() {
         return access;
+    }
+
+    private LoginChecks useLogins(LoginChecks checks) {
+        access.checkLoginsWith(checks);
+        return checks;
     }
 
     SecurityFiles security() {

@@ -3,6 +3,7 @@ package io.walrus.node.command;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.assembly.options.ListenerOptions;
 import io.walrus.node.security.ConfiguredListeners;
+import io.walrus.node.security.SecurityFiles;
 import io.walrus.node.security.access.LoginMethod;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -19,7 +20,7 @@ final class ExposedPort {
     static List<String> warnings(NodeOptions options) {
         var lines = new ArrayList<String>();
         for (ListenerOptions listener : ConfiguredListeners.of(options)) {
-            Optional<String> risk = riskOf(listener, !options.tokensFile().isEmpty());
+            Optional<String> risk = riskOf(listener, SecurityFiles.requiresLogin(options));
             for (ListenerOptions.Port port : listener.ports()) {
                 if (risk.isPresent() && !isLoopback(port.host())) {
                     lines.add(

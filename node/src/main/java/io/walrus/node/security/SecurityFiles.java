@@ -7,8 +7,10 @@ import io.walrus.node.NodeOptions;
 import io.walrus.node.assembly.options.ListenerOptions;
 import io.walrus.node.observe.health.SecurityState;
 import io.walrus.node.security.access.AuditLog;
+import io.walrus.node.security.access.LoginChecks;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.security.tls.TlsSettings;
+import io.walrus.node.task.Scheduler;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,6 +31,7 @@ public final class SecurityFiles {
     private final PortTls tls;
     private final Map<ListenerOptions.Tls, PortTls> tlsByFiles = new LinkedHashMap<>();
     private final TokensFile tokens;
+    private final NodeLogins logins;
 
     /**
      * @param whenTlsChanged takes the options for ports after each reload of the node's own files
@@ -45,6 +48,7 @@ public final class SecurityFiles {
         this.tls = Objects.requireNonNull(tlsByFiles.get(listeners.get(0).tls()));
         tls.whenChanged(whenTlsChanged);
         this.tokens = new TokensFile(options, decoyKey);
+        this.logins = new NodeLogins(options);
     }
 
     /**
@@ -58,12 +62,18 @@ public final class SecurityFiles {
         return new SecurityFiles(options, changed -> {}, () -> "").load();
     }
 
+    /** Returns whether a node with these options requires logins, whatever the policy says. */
+    public static boolean requiresLogin(NodeOptions options) {
+        return !options.tokensFile().isEmpty() || NodeLogins.areRequired(options);
+    }
+
     private List<String> load() {
         try {
             for (PortTls one : tlsByFiles.values()) {
                 one.files().load();
             }
             tokens.files().load();
+            logins.check();
             var warnings = new ArrayList<>(tokens.warnings());
             for (TlsSettings settings : tlsInUse()) {
                 warnings.addAll(settings.checkAtStart(Instant.now()));
@@ -96,9 +106,15 @@ public final class SecurityFiles {
                                         isUsable ? AuditLog.OK : "the file is unusable"));
     }
 
+    /** Uses the data directory, which the node must have locked. */
+    public Future<LoginChecks> startLogins(Vertx vertx, Scheduler clock) {
+        return vertx.executeBlocking(() -> logins.start(clock));
+    }
+
     public void stop() {
         tlsByFiles.values().forEach(one -> one.files().stop());
         tokens.files().stop();
+        logins.stop();
     }
 
     public PortTls tls() {
@@ -132,6 +148,7 @@ public final class SecurityFiles {
                         .min(Duration::compareTo),
                 joined(settings.stream().map(inUse -> inUse.invalidity(now))),
                 joined(tlsByFiles.values().stream().map(one -> one.files().problem())),
-                tokens.files().problem());
+                tokens.files().problem(),
+                logins.providerProblem());
     }
 }

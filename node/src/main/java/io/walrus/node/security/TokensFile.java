@@ -16,13 +16,14 @@ final class TokensFile {
 
     private final Path file;
     private final WatchedFiles<Tokens> watched;
-    private volatile Tokens rules = Tokens.open();
+    private volatile Tokens rules;
 
     /**
      * @param decoyKey see {@link Tokens#parse(String, Supplier)}
      */
     TokensFile(NodeOptions options, Supplier<String> decoyKey) {
         this.file = Path.of(options.tokensFile());
+        this.rules = Tokens.withoutFile(NodeLogins.areRequired(options), decoyKey);
         this.watched =
                 new WatchedFiles<>(
                         options.tokensFile().isEmpty() ? Map.of() : Map.of("--tokens", file),

@@ -2,12 +2,20 @@ package io.walrus.node.adapter.kafka;
 
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.Identity;
+import io.walrus.node.security.access.Login;
+import io.walrus.node.security.access.LoginMethod;
 import io.walrus.node.security.access.ScramVerifier.Mechanism;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -16,30 +24,38 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The SASL exchange of one connection, and the rights that follow from it. A connection has one
- * attempt, with PLAIN or SCRAM.
- *
- * <p>The exchange runs on the event loop. Any thread may ask for the rights.
+ * The SASL exchange of one connection, on its event loop. A connection has one attempt, with PLAIN,
+ * SCRAM or OAUTHBEARER. Only the last expires, and the same user may repeat it (KIP-368).
  */
 final class Authentication {
+    static final String EXPIRED =
+            "its OIDC token has expired, or the provider has withdrawn the token's key";
 
     private static final String PLAIN = "PLAIN";
+    private static final String OAUTHBEARER = "OAUTHBEARER";
     private static final List<String> MECHANISMS =
-            List.of(PLAIN, Mechanism.SHA_256.saslName(), Mechanism.SHA_512.saslName());
+            List.of(PLAIN, Mechanism.SHA_256.saslName(), Mechanism.SHA_512.saslName(), OAUTHBEARER);
 
-    /** Why a connection is closed after a failed handshake. */
-    static final String BAD_HANDSHAKE =
-            "expected a single SASL handshake, with sasl.mechanism set to one of " + MECHANISMS;
+    /** The client's message in RFC 7628. The authorization id and all extensions are ignored. */
+    private static final Pattern BEARER =
+            Pattern.compile(
+                    "[ny],[^,]*+,(?=\\x01).*?\\x01auth=(?i:Bearer) ++([^\\x01]++)\\x01",
+                    Pattern.DOTALL);
+
+    /** Kafka's Java client converts the lifetime to nanoseconds, which must not overflow. */
+    private static final long LIFETIME_MILLIS_MAX = Duration.ofDays(365).toMillis();
 
     /**
      * The answer to one SASL message.
      *
      * @param refusal why the login has failed, or null; it never quotes the message
+     * @param isTemporary whether to close without a reply, because clients never retry after an
+     *     error
      */
     @SuppressWarnings("ArrayRecordComponent") // Answers are passed on, and never compared.
-    record Answer(byte[] reply, @Nullable String refusal) {
-        static Answer refused(String why) {
-            return new Answer(new byte[0], why);
+    record Answer(byte[] reply, @Nullable String refusal, boolean isTemporary) {
+        static Answer of(Login.Outcome outcome) {
+            return new Answer(new byte[0], outcome.refusal(), outcome.isTemporary());
         }
 
         /** Returns the reply as the frame that follows version 0 of the handshake. */
@@ -57,28 +73,42 @@ final class Authentication {
         DONE
     }
 
-    private final Supplier<AccessRules> rules;
     private final AccessGate gate;
+    private final Login login;
     private Step step = Step.HANDSHAKE;
+    private String mechanism = "";
+    private boolean hasLoggedIn;
     private @Nullable ScramExchange scram;
     private KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
 
     Authentication(AccessGate gate) {
-        this.rules = gate.control()::rules;
         this.gate = gate;
+        this.login = gate.login();
+        if (login.identity().source() == Identity.Source.CERTIFICATE) {
+            onLogin();
+        }
     }
 
     AccessGate gate() {
         return gate;
     }
 
-    /** Whether the node requires a token, and the client has not sent one. */
+    /** Whether the listener requires a login, and the client has not completed one. */
     boolean isPending() {
-        return step != Step.DONE && !gate.isIntroduced();
+        return !hasLoggedIn && !gate.isIntroduced();
+    }
+
+    /** Any thread may ask. */
+    boolean hasExpired() {
+        return login.hasExpired();
     }
 
     boolean expectsRawToken() {
         return step == Step.RAW_TOKEN;
+    }
+
+    boolean expectsAuthenticate() {
+        return step == Step.TOKEN;
     }
 
     KafkaPrincipal principal() {
@@ -87,77 +117,154 @@ final class Authentication {
 
     /** Returns why the client may not use any API other than ApiVersions and those of SASL. */
     Optional<String> refusal() {
+        if (hasLoggedIn && step != Step.HANDSHAKE && step != Step.DONE) {
+            return Optional.of("expected SaslAuthenticate after SaslHandshake");
+        }
         if (gate.isIntroduced()) {
             return Optional.empty();
         }
         return Optional.of(
-                step == Step.DONE
-                        ? "its token or password is no longer in the tokens file"
-                        : "this node requires a token; set security.protocol to SASL_PLAINTEXT or"
-                                + " SASL_SSL and sasl.mechanism to PLAIN or SCRAM-SHA-512, and use the token as the"
-                                + " password");
+                switch (login.identity().source()) {
+                    case NONE -> loginAdvice();
+                    case TOKENS_FILE -> "its token or password is no longer in the tokens file";
+                    case EXPIRED -> EXPIRED;
+                    case METADATA, CERTIFICATE, OIDC -> "its login is no longer valid on this node";
+                });
     }
 
-    SaslHandshakeResponseData handshake(String mechanism, short version) {
-        var reply = new SaslHandshakeResponseData().setMechanisms(MECHANISMS);
-        if (step != Step.HANDSHAKE) {
+    private String loginAdvice() {
+        if (login.usesOnlyTheFile()) {
+            return "this node requires a token; set security.protocol to SASL_PLAINTEXT or SASL_SSL and sasl.mechanism to PLAIN or SCRAM-SHA-512, and use the token as the password";
+        }
+        return mechanisms().isEmpty()
+                ? "this listener requires a login with one of " + login.methods()
+                : "this listener requires a login; set security.protocol to SASL_PLAINTEXT or SASL_SSL, and sasl.mechanism to one of "
+                        + mechanisms();
+    }
+
+    private List<String> mechanisms() {
+        return MECHANISMS.stream()
+                .filter(
+                        name ->
+                                login.accepts(methodOf(name))
+                                        || (name.equals(PLAIN) && login.accepts(LoginMethod.TOKEN)))
+                .toList();
+    }
+
+    private static LoginMethod methodOf(String mechanism) {
+        return switch (mechanism) {
+            case PLAIN -> LoginMethod.PASSWORD;
+            case OAUTHBEARER -> LoginMethod.OIDC;
+            default -> LoginMethod.SCRAM;
+        };
+    }
+
+    /** Returns why a connection is closed after a failed handshake. */
+    String badHandshake() {
+        return "expected a single SASL handshake, with sasl.mechanism set to one of "
+                + mechanisms();
+    }
+
+    SaslHandshakeResponseData handshake(String wanted, short version) {
+        var reply = new SaslHandshakeResponseData().setMechanisms(mechanisms());
+        boolean isRenewal =
+                step == Step.DONE
+                        && version > 0
+                        && mechanism.equals(OAUTHBEARER)
+                        && wanted.equals(OAUTHBEARER);
+        if (step != Step.HANDSHAKE && !isRenewal) {
             return reply.setErrorCode(Errors.ILLEGAL_SASL_STATE.code());
         }
-        if (!MECHANISMS.contains(mechanism)) {
+        if (!reply.mechanisms().contains(wanted)) {
+            if (MECHANISMS.contains(wanted)) {
+                login.refuse(methodOf(wanted), "", "this listener does not accept " + wanted);
+            }
             return reply.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
         }
+        mechanism = wanted;
         scram =
-                Mechanism.named(mechanism)
-                        .map(one -> new ScramExchange(one, rules, gate))
+                Mechanism.named(wanted)
+                        .map(one -> new ScramExchange(one, gate.control()::rules, gate))
                         .orElse(null);
         step = version == 0 ? Step.RAW_TOKEN : Step.TOKEN;
         return reply;
     }
 
-    SaslAuthenticateResponseData authenticate(byte[] message) {
-        var reply = new SaslAuthenticateResponseData();
-        if (step != Step.TOKEN) {
-            return reply.setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
-                    .setErrorMessage("expected SaslHandshake before SaslAuthenticate");
-        }
-        Answer answer = accept(ByteBuffer.wrap(message));
-        Errors error = answer.refusal() == null ? Errors.NONE : Errors.SASL_AUTHENTICATION_FAILED;
-        return reply.setErrorCode(error.code())
-                .setErrorMessage(answer.refusal())
-                .setAuthBytes(answer.reply());
+    /** Takes the next message of the chosen mechanism, and completes on the event loop. */
+    CompletionStage<Answer> accept(ByteBuffer message, Executor eventLoop) {
+        CompletableFuture<Answer> answer = evaluate(message).toCompletableFuture();
+        return answer.isDone()
+                ? answer.thenApply(this::advance)
+                : answer.thenApplyAsync(this::advance, eventLoop);
     }
 
-    /** Takes the next message of the mechanism that the handshake has chosen. */
-    Answer accept(ByteBuffer message) {
-        Answer answer = evaluate(message);
+    SaslAuthenticateResponseData replyOf(Answer answer) {
+        boolean isAccepted = answer.refusal() == null;
+        boolean expires = isAccepted && mechanism.equals(OAUTHBEARER);
+        return new SaslAuthenticateResponseData()
+                .setErrorCode((isAccepted ? Errors.NONE : Errors.SASL_AUTHENTICATION_FAILED).code())
+                .setErrorMessage(answer.refusal())
+                .setAuthBytes(answer.reply())
+                .setSessionLifetimeMs(
+                        expires
+                                ? Math.max(1, Math.min(LIFETIME_MILLIS_MAX, login.leftMillis()))
+                                : 0);
+    }
+
+    private Answer advance(Answer answer) {
         if (answer.refusal() != null) {
             step = Step.FAILED;
         } else if (scram == null || scram.isComplete()) {
             step = Step.DONE;
             scram = null;
-            principal = new KafkaPrincipal(KafkaPrincipal.USER_TYPE, gate.name());
+            onLogin();
         }
         return answer;
     }
 
-    private Answer evaluate(ByteBuffer message) {
-        if (!rules.get().isEnforced() && rules.get().policy().users().isEmpty()) {
-            return Answer.refused(
+    private void onLogin() {
+        hasLoggedIn = true;
+        principal = new KafkaPrincipal(KafkaPrincipal.USER_TYPE, gate.name());
+    }
+
+    private CompletionStage<Answer> evaluate(ByteBuffer message) {
+        AccessRules rules = gate.control().rules();
+        if (!rules.isEnforced()
+                && rules.policy().users().isEmpty()
+                && login.accepts(LoginMethod.ANONYMOUS)) {
+            return refuse(
                     "this node does not use tokens; set security.protocol to PLAINTEXT or SSL");
         }
-        return scram == null ? acceptPlain(message) : scram.accept(Utils.toArray(message));
+        if (message.remaining() > RequestLimits.UNAUTHENTICATED_BYTES_MAX) {
+            return refuse(
+                    "expected a SASL message of at most %d bytes, got %d"
+                            .formatted(
+                                    RequestLimits.UNAUTHENTICATED_BYTES_MAX, message.remaining()));
+        }
+        if (scram != null) {
+            return CompletableFuture.completedStage(scram.accept(Utils.toArray(message)));
+        }
+        String text = StandardCharsets.UTF_8.decode(message).toString();
+        return mechanism.equals(PLAIN) ? acceptPlain(text) : acceptBearer(text);
     }
 
     /** Checks a message of RFC 4616: {@code [authorization id] NUL user name NUL password}. */
-    private Answer acceptPlain(ByteBuffer message) {
-        String[] parts = StandardCharsets.UTF_8.decode(message).toString().split("\0", 4);
-        if (parts.length != 3) {
-            return Answer.refused("expected a SASL/PLAIN message with a user name and a password");
-        }
-        return gate.login().introduce(parts[1], parts[2])
-                ? new Answer(new byte[0], null)
-                : Answer.refused(
-                        "the password is neither a token nor that user's password in this node's"
-                                + " tokens file");
+    private CompletionStage<Answer> acceptPlain(String message) {
+        String[] parts = message.split("\0", 4);
+        return parts.length == 3
+                ? login.authenticate(parts[1], parts[2]).thenApply(Answer::of)
+                : refuse("expected a SASL/PLAIN message with a user name and a password");
+    }
+
+    private CompletionStage<Answer> acceptBearer(String message) {
+        Matcher bearer = BEARER.matcher(message);
+        return bearer.lookingAt()
+                ? login.authenticateBearer(bearer.group(1)).thenApply(Answer::of)
+                : refuse("expected a SASL/OAUTHBEARER message with a bearer token");
+    }
+
+    private CompletionStage<Answer> refuse(String reason) {
+        return CompletableFuture.completedStage(
+                Answer.of(login.refuse(methodOf(mechanism), "", reason)));
     }
 }

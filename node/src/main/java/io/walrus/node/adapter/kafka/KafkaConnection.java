@@ -415,6 +415,9 @@ final class KafkaConnection implements FrameReader.Owner {
     }
 
     private @Nullable String lateness(long now) {
+        if (authentication.hasExpired()) {
+            return Authentication.EXPIRED;
+        }
         if (unsentBytes > 0 && isOver(drainedNanos, options.slowReaderMillis(), now)) {
             return "it did not read a reply within " + options.slowReaderMillis() + " ms";
         }

@@ -26,6 +26,7 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -146,13 +147,16 @@ final class RequestRunner {
             Frame frame, Reservation parsed, Consumer<Boolean> holdsBack) {
         try {
             if (authentication.expectsRawToken()) {
-                Authentication.Answer answer = authentication.accept(frame.bytes());
-                // Without a header there is no error code, so a failure only closes the connection.
-                List<ByteBuffer> reply =
-                        answer.refusal() == null ? List.of(answer.rawFrame()) : List.of();
-                return CompletableFuture.completedStage(new Result(reply, answer.refusal()));
+                return authentication
+                        .accept(frame.bytes(), eventLoop)
+                        .thenApply(RequestRunner::rawResult)
+                        .exceptionally(RequestRunner::failedLogin);
             }
             KafkaRequest request = parse(frame, parsed, holdsBack);
+            if (request.body() instanceof SaslAuthenticateRequest sasl
+                    && authentication.expectsAuthenticate()) {
+                return authenticate(request, sasl.data().authBytes());
+            }
             Result ofConnection = answerHere(request);
             return ofConnection != null
                     ? CompletableFuture.completedStage(ofConnection)
@@ -260,6 +264,32 @@ final class RequestRunner {
                 false);
     }
 
+    private CompletionStage<Result> authenticate(KafkaRequest request, byte[] message) {
+        return authentication
+                .accept(ByteBuffer.wrap(message), eventLoop)
+                .thenApply(answer -> saslResult(request, answer))
+                .exceptionally(RequestRunner::failedLogin);
+    }
+
+    private Result saslResult(KafkaRequest request, Authentication.Answer answer) {
+        return answer.isTemporary()
+                ? new Result(List.of(), answer.refusal())
+                : send(request, authentication.replyOf(answer), answer.refusal());
+    }
+
+    /** Without a header there is no error code, so a failure only closes the connection. */
+    private static Result rawResult(Authentication.Answer answer) {
+        return new Result(
+                answer.refusal() == null ? List.of(answer.rawFrame()) : List.of(),
+                answer.refusal());
+    }
+
+    private static Result failedLogin(Throwable failure) {
+        OutOfMemory.check(failure);
+        LOG.log(System.Logger.Level.ERROR, "a Kafka login failed unexpectedly", failure);
+        return Result.close("its login could not be checked");
+    }
+
     /** Answers what concerns the connection itself; returns null for a handler's request. */
     private @Nullable Result answerHere(KafkaRequest request) {
         if (request.body() instanceof ApiVersionsRequest versions) {
@@ -274,10 +304,13 @@ final class RequestRunner {
             return send(
                     request,
                     reply,
-                    reply.errorCode() == Errors.NONE.code() ? null : Authentication.BAD_HANDSHAKE);
+                    reply.errorCode() == Errors.NONE.code() ? null : authentication.badHandshake());
         }
-        if (request.body() instanceof SaslAuthenticateRequest authenticate) {
-            var reply = authentication.authenticate(authenticate.data().authBytes());
+        if (request.body() instanceof SaslAuthenticateRequest) {
+            var reply =
+                    new SaslAuthenticateResponseData()
+                            .setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
+                            .setErrorMessage("expected SaslHandshake before SaslAuthenticate");
             return send(request, reply, reply.errorMessage());
         }
         Optional<String> refusal = authentication.refusal().or(authentication.gate()::outage);
@@ -319,6 +352,13 @@ final class RequestRunner {
             KafkaRequest request, @Nullable KafkaReply reply, @Nullable Throwable failure) {
         try {
             audit.record(request, reply, failure);
+            // The reply may be a denial, which is fatal to a client that only needs to reconnect.
+            if (authentication.hasExpired()) {
+                if (reply instanceof KafkaReply.Message unsent) {
+                    unsent.release().run();
+                }
+                return Result.close(Authentication.EXPIRED);
+            }
             if (failure != null) {
                 return errorOf(request, failure);
             }

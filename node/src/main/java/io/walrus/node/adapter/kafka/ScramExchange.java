@@ -2,6 +2,7 @@ package io.walrus.node.adapter.kafka;
 
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
+import io.walrus.node.security.access.LoginMethod;
 import io.walrus.node.security.access.ScramVerifier;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;
@@ -65,17 +66,16 @@ final class ScramExchange {
 
     Authentication.Answer accept(byte[] message) {
         if (message.length > MESSAGE_BYTES_MAX) {
-            return Authentication.Answer.refused(
-                    "expected a SCRAM message of at most " + MESSAGE_BYTES_MAX + " bytes");
+            return refuse("expected a SCRAM message of at most " + MESSAGE_BYTES_MAX + " bytes");
         }
         try {
             byte[] reply = server.evaluateResponse(message);
             return !server.isComplete()
                             || (verifier != null && gate.login().introduceProven(user, verifier))
-                    ? new Authentication.Answer(reply, null)
-                    : Authentication.Answer.refused(wrongCredentials());
+                    ? new Authentication.Answer(reply, null, false)
+                    : refuse(wrongCredentials());
         } catch (SaslException | RuntimeException refused) {
-            return Authentication.Answer.refused(explain(String.valueOf(refused.getMessage())));
+            return refuse(explain(String.valueOf(refused.getMessage())));
         }
     }
 
@@ -93,8 +93,14 @@ final class ScramExchange {
     }
 
     private String wrongCredentials() {
-        return "the user name and password match no %s user in this node's tokens file"
-                .formatted(mechanism.saslName());
+        return "the user name and password match no %s user%s"
+                .formatted(
+                        mechanism.saslName(),
+                        gate.login().usesOnlyTheFile() ? " in this node's tokens file" : "");
+    }
+
+    private Authentication.Answer refuse(String reason) {
+        return Authentication.Answer.of(gate.login().refuse(LoginMethod.SCRAM, user, reason));
     }
 
     boolean isComplete() {

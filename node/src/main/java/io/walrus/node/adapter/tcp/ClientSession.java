@@ -146,6 +146,7 @@ final class ClientSession {
             channel.allowReadsOf(LARGE_READ_BYTES);
         }
         dispatcher.startReadsWith(new LoopShare(System::nanoTime, this::runAfterReads));
+        dispatcher.logins().whenExpired(this::closeExpired);
         dispatcher.whenPeer(
                 () -> {
                     isPeer = true;
@@ -200,6 +201,7 @@ final class ClientSession {
         partialSinceNanos = latestNanos;
         hasFinishedFrame = true;
         for (RequestBatch batch : batches) {
+            dispatcher.logins().onReceived(batch);
             waiting.add(batch);
             inFlightRequests += batch.size();
             inFlightBytes += batch.bytes;
@@ -525,6 +527,15 @@ final class ClientSession {
         ReplyWriter.append(out, new Reply.Err(code, why + "; closing the connection"));
         socket.write(out);
         closeAfterReply();
+    }
+
+    /** An error would be taken as the reply to a request in flight, which may still take effect. */
+    private void closeExpired() {
+        if (isQuiet()) {
+            refuseAndClose(ErrorCode.UNAUTHORIZED, "the login has expired");
+        } else {
+            closeAbruptly();
+        }
     }
 
     private void closeAfterReply() {

@@ -9,6 +9,8 @@ import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.Login;
+import io.walrus.node.security.access.LoginMethod;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
@@ -25,6 +27,7 @@ import io.walrus.protocol.Verb;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -54,6 +57,7 @@ final class RequestDispatcher {
     private final Reservation replies;
     private final boolean ownsBuffers;
     private final AppendIntake appends;
+    private final AuthRequests logins;
     private Runnable whenPeer = () -> {};
     private Executor reads = Runnable::run;
 
@@ -80,6 +84,7 @@ final class RequestDispatcher {
             AccessGate gate,
             boolean ownsBuffers) {
         this.ownsBuffers = ownsBuffers;
+        this.logins = new AuthRequests(context, gate.login());
         this.appends = new AppendIntake(context, services, ownsBuffers);
         this.replies = memory.newReservation(services.memory().budget(NodeMemory.Use.REPLIES));
         this.context = context;
@@ -125,6 +130,11 @@ final class RequestDispatcher {
     /** The connection is closed: requests in flight take no entries for it any more. */
     void leave() {
         isLeft = true;
+        logins.close();
+    }
+
+    AuthRequests logins() {
+        return logins;
     }
 
     /**
@@ -333,13 +343,15 @@ final class RequestDispatcher {
 
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
 
-            case AUTH -> answer.accept(introduce(((Command.Auth) command).token()));
+            case AUTH -> replyWith(introduce(((Command.Auth) command).token()), answer);
             default -> verbs.answer(command, isPeer, () -> isWanted.test(command), answer);
         }
     }
 
     private Reply.Json hello() {
-        return new Reply.Json(reports.hello(services.access().rules().isEnforced(), isPeer));
+        Login login = logins.login();
+        boolean isRequired = !login.accepts(LoginMethod.ANONYMOUS);
+        return new Reply.Json(reports.hello(isRequired, login.methods(), isPeer));
     }
 
     private void report(Supplier<String> json, Consumer<Reply> answer) {
@@ -375,22 +387,16 @@ final class RequestDispatcher {
         Stages.onSuccess(reply.exceptionally(Refusals::of), answer);
     }
 
-    private Reply introduce(String token) {
+    private CompletionStage<Reply> introduce(String token) {
         if (services.isPeerToken(token)) {
             isPeer = true;
             gate = AccessGate.trusted();
             replies.chargeTo(services.memory().budget(NodeMemory.Use.PEERS));
             whenPeer.run();
-            return Reply.ok();
+            logins.close();
+            return CompletableFuture.completedStage(Reply.ok());
         }
-        if (gate.login().introduce(token)) {
-            return Reply.ok();
-        }
-        return new Reply.Err(
-                ErrorCode.UNAUTHORIZED,
-                services.access().rules().isEnforced()
-                        ? "the token is not in this node's tokens file"
-                        : "the token is not recognized; this node does not require one");
+        return logins.answer(token);
     }
 
     SessionThrottle newThrottle(Runnable onTurn) {

@@ -266,6 +266,38 @@ public enum NodeOption {
                                     + " when it changes. 'walrus token' creates a token")
                     .unset("no authentication")
                     .flag("FILE", "--tokens")),
+    OIDC_ISSUER(
+            row(
+                            "oidcIssuer",
+                            Kind.TEXT,
+                            "",
+                            "Issuer of the OpenID Connect access tokens that clients may log in with; the node then requires logins")
+                    .flag("URL", "--oidc-issuer")),
+    OIDC_JWKS_URL(
+            row("oidcJwksUrl", Kind.TEXT, "", "Address of the OIDC provider's public keys")
+                    .unset("discovered from the issuer")
+                    .flag("URL", "--oidc-jwks-url")),
+    OIDC_AUDIENCE(
+            row(
+                            "oidcAudience",
+                            Kind.TEXT,
+                            "",
+                            "Audience that an OIDC token must name; required with an issuer")
+                    .flag("NAME", "--oidc-audience")),
+    OIDC_USER_CLAIM(
+            row(
+                            "oidcUserClaim",
+                            Kind.TEXT,
+                            "sub",
+                            "Claim of an OIDC token that contains the user name")
+                    .flag("CLAIM", "--oidc-user-claim")),
+    TLS_PRINCIPAL_RULES(
+            row(
+                            "tlsPrincipalRules",
+                            Kind.TEXT,
+                            "DEFAULT",
+                            "Rules that map a client certificate's subject to a user name, in the syntax of Kafka's ssl.principal.mapping.rules")
+                    .flag("RULES", "--tls-principal-rules")),
     REPLICAS(
             row(
                             "replicas",

@@ -13,17 +13,23 @@ import java.util.stream.Stream;
  * @param invalidCertificate why the certificate in use is not valid now
  * @param tlsProblem why the TLS files on disk are not the ones in use
  * @param tokensProblem the same for the tokens file
+ * @param providerProblem why the OIDC provider's keys cannot be fetched
  */
 public record SecurityState(
         Optional<Duration> untilExpiry,
         Optional<String> invalidCertificate,
         Optional<String> tlsProblem,
-        Optional<String> tokensProblem) {
+        Optional<String> tokensProblem,
+        Optional<String> providerProblem) {
 
     /** The state of a node without TLS or tokens. */
     public static final SecurityState NONE =
             new SecurityState(
-                    Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
 
     public List<HealthReason> faults(int node) {
         return Stream.of(
@@ -32,7 +38,9 @@ public record SecurityState(
                         tlsProblem.map(
                                 why -> HealthReason.of(HealthCode.TLS_NOT_RELOADED, node, why)),
                         tokensProblem.map(
-                                why -> HealthReason.of(HealthCode.TOKENS_NOT_RELOADED, node, why)))
+                                why -> HealthReason.of(HealthCode.TOKENS_NOT_RELOADED, node, why)),
+                        providerProblem.map(
+                                why -> HealthReason.of(HealthCode.OIDC_PROVIDER_DOWN, node, why)))
                 .flatMap(Optional::stream)
                 .toList();
     }

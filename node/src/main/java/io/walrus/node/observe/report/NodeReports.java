@@ -197,7 +197,7 @@ public final class NodeReports {
     }
 
     /** What this server is. Only other nodes are told the id of its store. */
-    public String hello(boolean wantsToken, boolean isPeer) {
+    public String hello(boolean wantsToken, List<String> logins, boolean isPeer) {
         var hello =
                 new ServerReport(
                         "walrus",
@@ -210,7 +210,8 @@ public final class NodeReports {
                         view.get().featureLevel() >= FeatureLevel.RECORDS,
                         wantsToken,
                         server.verbs(),
-                        List.of("FOR"));
+                        List.of("FOR"),
+                        logins);
         return ReportJson.write(hello).encode();
     }
 }

@@ -17,6 +17,7 @@ public final class AccessControl {
     private final AuditLog audit = new AuditLog();
     private volatile AccessRules rules = new AccessRules(Tokens.open(), AccessPolicy.NONE);
 
+    private volatile LoginChecks loginChecks = LoginChecks.INLINE;
     private volatile boolean isLoaded = true;
     private volatile LongSupplier unconfirmedNanos = () -> 0;
 
@@ -89,6 +90,15 @@ public final class AccessControl {
 
     public AuditLog audit() {
         return audit;
+    }
+
+    /** Applies to later connections, so the node calls it before it opens a port. */
+    public void checkLoginsWith(LoginChecks checks) {
+        loginChecks = checks;
+    }
+
+    LoginChecks loginChecks() {
+        return loginChecks;
     }
 
     public AccessGate newGate(Origin origin) {

@@ -46,7 +46,7 @@ public final class AccessRules {
 
     /** Returns whether clients must log in, except on a listener that is explicitly anonymous. */
     public boolean isEnforced() {
-        return tokens.wantsToken() || policy.isEnforced();
+        return tokens.requiresLogin() || policy.isEnforced();
     }
 
     /** Returns whether the metadata has anything that could admit or refuse a client. */
@@ -70,6 +70,7 @@ public final class AccessRules {
                             identity,
                             origin);
             case NONE -> rightsIf(admitsAnonymous(origin), identity, origin);
+            case EXPIRED -> Optional.empty();
             case CERTIFICATE, OIDC -> rightsIf(true, identity, origin);
         };
     }
@@ -93,7 +94,7 @@ public final class AccessRules {
 
     /** Returns a user's verifier or a decoy. A user of the file hides one of the policy. */
     public ScramVerifier verifierOf(String user, Mechanism mechanism) {
-        ScramVerifier ofFile = tokens.verifierOf(user, mechanism);
+        ScramVerifier ofFile = tokens.verifierOf(user, mechanism, policy);
         String stored = verifiersOf(user).get(mechanism.saslName());
         return stored == null || tokens.users().containsKey(user)
                 ? ofFile

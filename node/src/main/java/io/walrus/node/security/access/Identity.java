@@ -15,13 +15,18 @@ public record Identity(Source source, String user, String credential) {
     /** Keeps the names of tokens apart from those of users, which contain no colon. */
     public static final String TOKEN_PREFIX = "token:";
 
+    /** Does the same for the subjects of an OIDC provider. */
+    public static final String OIDC_PREFIX = "oidc:";
+
     /** What vouches for an identity. */
     public enum Source {
         NONE,
         TOKENS_FILE,
         METADATA,
         CERTIFICATE,
-        OIDC
+        OIDC,
+        /** Nothing vouches for it any longer, so it has no rights. */
+        EXPIRED
     }
 
     public String principal() {

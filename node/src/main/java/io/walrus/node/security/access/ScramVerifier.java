@@ -1,5 +1,6 @@
 package io.walrus.node.security.access;
 
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -53,6 +54,7 @@ public final class ScramVerifier {
     private static final int ITERATIONS_MAX = 16384;
     private static final int SALT_BYTES = 16;
     private static final int SALT_BYTES_MAX = Mechanism.SHA_512.keyBytes;
+    private static final int KAFKA_SALT_BITS = 130;
     private static final Pattern TEXT = Pattern.compile("(\\d{1,5}):([^$]+)\\$([^:]+):(.+)");
 
     private final Mechanism mechanism;
@@ -115,11 +117,22 @@ public final class ScramVerifier {
         byte[] salt =
                 macOf(Mechanism.SHA_512, utf8("walrus-decoy:" + key))
                         .doFinal(utf8(mechanism.saslName() + ":" + user));
+        // The salts from Kafka's Java tools are numbers in base 36.
+        if (model.isPresent()
+                && new String(model.get().salt, StandardCharsets.US_ASCII).matches("[0-9a-z]+")) {
+            salt =
+                    utf8(
+                            new BigInteger(1, salt)
+                                    .shiftRight(8 * salt.length - KAFKA_SALT_BITS)
+                                    .toString(Character.MAX_RADIX));
+        } else {
+            salt = Arrays.copyOf(salt, model.map(real -> real.salt.length).orElse(SALT_BYTES));
+        }
         var noKey = new byte[mechanism.keyBytes];
         return new ScramVerifier(
                 mechanism,
                 model.map(ScramVerifier::iterations).orElse(ITERATIONS_MIN),
-                Arrays.copyOf(salt, model.map(real -> real.salt.length).orElse(SALT_BYTES)),
+                salt,
                 noKey,
                 noKey);
     }

@@ -3,6 +3,7 @@ package io.walrus.node.security.access;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
@@ -40,13 +41,16 @@ public final class Tokens {
     private static final ObjectMapper JSON = new ObjectMapper(JsonText.factory());
     private static final Set<String> KEYS =
             Set.of("name", "sha256", "read", "write", "admin", "transactions");
-    private static final Tokens OPEN =
-            new Tokens(false, Map.of(), new TreeMap<>(), List.of(), () -> "");
+    private static final Tokens OPEN = withoutFile(false, () -> "");
+
+    /** Limits the search for a user that a decoy can resemble. */
+    private static final int MODELS_MAX = 100;
 
     /** One token. Each has ACLs of its own, because names need not be unique. */
     record Entry(String name, Rights rights) {}
 
     private final boolean wantsToken;
+    private final boolean requiresLogin;
     private final Map<String, Entry> byHash;
     private final SortedMap<String, ScramUser> users;
     private final Map<String, Entry> byLogin = new HashMap<>();
@@ -56,11 +60,13 @@ public final class Tokens {
 
     private Tokens(
             boolean wantsToken,
+            boolean requiresLogin,
             Map<String, Entry> byHash,
             SortedMap<String, ScramUser> users,
             List<String> warnings,
             Supplier<String> decoyKey) {
         this.wantsToken = wantsToken;
+        this.requiresLogin = requiresLogin;
         this.byHash = Map.copyOf(byHash);
         this.users = Collections.unmodifiableSortedMap(users);
         this.warnings = List.copyOf(warnings);
@@ -78,6 +84,13 @@ public final class Tokens {
     /** No tokens are needed, and all requests are allowed. */
     public static Tokens open() {
         return OPEN;
+    }
+
+    /**
+     * Returns the value for a node that has no file, but whose options may still require a login.
+     */
+    public static Tokens withoutFile(boolean requiresLogin, Supplier<String> decoyKey) {
+        return new Tokens(false, requiresLogin, Map.of(), new TreeMap<>(), List.of(), decoyKey);
     }
 
     /** Reads a tokens file whose user names need not be hidden. */
@@ -114,7 +127,7 @@ public final class Tokens {
             }
         }
         SortedMap<String, ScramUser> users = usersOf(file.path("scram"), byHash.keySet(), warnings);
-        return new Tokens(true, byHash, users, warnings, decoyKey);
+        return new Tokens(true, true, byHash, users, warnings, decoyKey);
     }
 
     /** Deleting a token's entry must revoke it, so a user that is left behind is not an error. */
@@ -212,9 +225,14 @@ public final class Tokens {
         }
     }
 
-    /** A request without a token is refused. */
+    /** Returns whether the node has a tokens file. */
     public boolean wantsToken() {
         return wantsToken;
+    }
+
+    /** Returns whether the node requires a login, whatever the cluster's policy says. */
+    public boolean requiresLogin() {
+        return requiresLogin;
     }
 
     /** The SCRAM users whose tokens are listed, by name. */
@@ -232,7 +250,22 @@ public final class Tokens {
      * takes the same steps and fails in the same way as with a wrong password.
      */
     public ScramVerifier verifierOf(String user, Mechanism mechanism) {
-        var model = Optional.ofNullable(decoyModels.get(mechanism));
+        return verifierOf(user, mechanism, AccessPolicy.NONE);
+    }
+
+    /** Likewise, with a decoy that resembles the policy's users if there are any. */
+    ScramVerifier verifierOf(String user, Mechanism mechanism, AccessPolicy policy) {
+        Optional<ScramVerifier> model =
+                policy.users().values().stream()
+                        .limit(MODELS_MAX)
+                        .flatMap(
+                                stored ->
+                                        ScramVerifier.parse(
+                                                mechanism,
+                                                stored.getOrDefault(mechanism.saslName(), ""))
+                                                .stream())
+                        .findFirst()
+                        .or(() -> Optional.ofNullable(decoyModels.get(mechanism)));
         ScramVerifier decoy = ScramVerifier.decoy(mechanism, decoyKey.get(), user, model);
         ScramUser known = users.get(user);
         return known == null ? decoy : known.verifiers().getOrDefault(mechanism, decoy);
