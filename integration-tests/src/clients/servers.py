@@ -44,6 +44,9 @@ class Layout:
     # A further port, on which these users log in with their passwords.
     sasl_port: int | None = None
     users: Mapping[str, str] = field(default_factory=dict)
+    # Whether that port serves the same topics, which needs a single broker. Otherwise, Walrus gives it a cluster of
+    # its own, so that the other tests cover nodes without any rules.
+    shares_topics: bool = False
 
     @property
     def bootstrap(self) -> str:
@@ -137,13 +140,22 @@ class Walrus:
                  for n, port in enumerate(layout.ports, 1)]
         others = nodes[1:]
         if layout.sasl_port:
-            # A node has one Kafka port, so the one that requires SASL belongs to a cluster of its own.
             tokens = data / "tokens.json"
             tokens.write_text(json.dumps(tokens_file(layout.users)))
-            others.append(node("secured", layout.sasl_port, free_port(), "--tokens", tokens,
-                               WALRUS_CLUSTER_SECRET=secrets.token_hex(32)))
+            secured = {"WALRUS_CLUSTER_SECRET": secrets.token_hex(32)}
+            if layout.shares_topics:
+                nodes[0].command = [*nodes[0].command, "--tokens", tokens, "--logins", "anonymous,token",
+                                    "--listener", f"sasl kafka-port={layout.sasl_port}"]
+                nodes[0].environment |= secured
+            else:
+                others.append(node("secured", layout.sasl_port, free_port(), "--tokens", tokens, **secured))
         start_all(nodes[:1], servers)
         start_all(others, servers)
+        if layout.shares_topics:
+            token = data / "admin.token"
+            token.write_text(next(iter(layout.users.values())))
+            run([*self.cli(nodes[0]), "acl", "add", "--user", "ANONYMOUS", "--operation", "all", "--cluster",
+                 "--topic", "*", "--group", "*", "--transactional-id", "*", "--token-file", token, "--yes"])
         return nodes
 
     def cli(self, node: Server) -> Command:

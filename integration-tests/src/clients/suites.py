@@ -114,7 +114,8 @@ class GoSuite(Suite):
 
 class KafkaGo(GoSuite):
     layout = Layout([9092], advertised=["localhost:9092"], rebalance_delay_millis=3000, sasl_port=9093, users={
-        "adminplain": "admin-secret", "adminscram256": "admin-secret-256", "adminscram512": "admin-secret-512"})
+        "adminplain": "admin-secret", "adminscram256": "admin-secret-256", "adminscram512": "admin-secret-512"},
+        shares_topics=True)
     timeout_seconds = 160
 
     def __init__(self, name: str, package: str, kafka_version: str):
