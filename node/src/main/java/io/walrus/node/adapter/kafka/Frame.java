@@ -2,10 +2,14 @@ package io.walrus.node.adapter.kafka;
 
 import io.walrus.node.task.Reservation;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The bytes of one request, and the memory that is reserved for it. Thread-safe. */
 final class Frame {
+
+    /** The client id follows the API key, the version, the correlation id and its own length. */
+    private static final int CLIENT_ID_AT = 10;
 
     private final ByteBuffer bytes;
     private final Reservation memory;
@@ -22,6 +26,14 @@ final class Frame {
 
     int length() {
         return bytes.limit();
+    }
+
+    /** Returns the header's client id, which is empty if it is null or malformed. */
+    String clientId() {
+        int idBytes = length() < CLIENT_ID_AT ? -1 : bytes.getShort(CLIENT_ID_AT - Short.BYTES);
+        return idBytes < 0 || idBytes > length() - CLIENT_ID_AT
+                ? ""
+                : StandardCharsets.UTF_8.decode(bytes.slice(CLIENT_ID_AT, idBytes)).toString();
     }
 
     boolean isFetch() {

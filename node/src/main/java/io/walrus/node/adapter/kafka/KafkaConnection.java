@@ -153,6 +153,7 @@ final class KafkaConnection implements FrameReader.Owner {
 
     @Override
     public void onFrame(Frame frame) {
+        throttle.onFrame(frame);
         waiting.add(frame);
         inFlightBytes += frame.length();
         hasFinishedFrame = true;

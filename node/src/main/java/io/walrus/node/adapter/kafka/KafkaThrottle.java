@@ -5,8 +5,10 @@ import io.walrus.node.adapter.kafka.api.ClientLibrary;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.security.access.Identity;
 import io.walrus.node.security.access.QuotaAccount;
+import io.walrus.node.security.access.QuotaEntity;
 import io.walrus.node.security.access.Quotas;
 import io.walrus.node.task.Scheduler;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -43,6 +45,7 @@ final class KafkaThrottle implements RequestRunner.Interceptor {
 
     private long holdEndNanos;
     private volatile boolean isFetchEmpty;
+    private volatile @Nullable String clientId;
 
     KafkaThrottle(
             Quotas quotas,
@@ -55,8 +58,22 @@ final class KafkaThrottle implements RequestRunner.Interceptor {
         this.clock = clock;
         this.reconnect = reconnect;
         this.wake = wake;
-        this.produced = quotas.open(AccessPolicy.PRODUCE_RATE, identity, wake);
-        this.consumed = quotas.open(AccessPolicy.CONSUME_RATE, identity, wake);
+        this.produced = quotas.open(AccessPolicy.PRODUCE_RATE, identity, this::clientId, wake);
+        this.consumed = quotas.open(AccessPolicy.CONSUME_RATE, identity, this::clientId, wake);
+    }
+
+    /**
+     * A Produce waits before its header is read, so the first request's client id counts for all.
+     */
+    void onFrame(Frame frame) {
+        if (clientId == null) {
+            String id = frame.clientId();
+            clientId = id.substring(0, Math.min(id.length(), QuotaEntity.CLIENT_ID_CHARS_MAX));
+        }
+    }
+
+    private String clientId() {
+        return Objects.requireNonNullElse(clientId, "");
     }
 
     /**

@@ -11,6 +11,7 @@ import io.walrus.node.security.access.Identity;
 import io.walrus.node.security.access.IpAddresses;
 import io.walrus.node.security.access.NewToken;
 import io.walrus.node.security.access.PeerSecurity;
+import io.walrus.node.security.access.QuotaEntity;
 import io.walrus.node.security.access.ScramUser;
 import io.walrus.node.security.access.ScramVerifier;
 import io.walrus.node.security.access.ScramVerifier.Mechanism;
@@ -18,6 +19,7 @@ import io.walrus.node.security.access.Tokens;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
+import java.util.Objects;
 
 /** Validates a change. Each check throws a {@code RefusedException} that quotes no secret. */
 public final class ChangeRules {
@@ -117,6 +119,12 @@ public final class ChangeRules {
     public static void check(ChangeAccess.Quota quota) {
         checkLength("a user name", quota.user());
         checkLength("the name of a quota", quota.name());
+        int idChars =
+                Objects.requireNonNullElse(QuotaEntity.ofKey(quota.user()).clientId(), "").length();
+        require(
+                idChars <= QuotaEntity.CLIENT_ID_CHARS_MAX,
+                "the client id of a quota must have at most %d characters, got %d"
+                        .formatted(QuotaEntity.CLIENT_ID_CHARS_MAX, idChars));
         require(
                 quota.name().equals(AccessPolicy.PRODUCE_RATE)
                         || quota.name().equals(AccessPolicy.CONSUME_RATE),

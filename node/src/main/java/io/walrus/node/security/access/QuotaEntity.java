@@ -1,6 +1,7 @@
 package io.walrus.node.security.access;
 
 import io.walrus.metadata.AccessPolicy;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,35 @@ import org.jspecify.annotations.Nullable;
 public record QuotaEntity(@Nullable String user, @Nullable String clientId) {
     public static final String DEFAULT = AccessPolicy.DEFAULT_USER;
 
+    /** Clients choose their ids, so this bounds the memory of a quota for each id. */
+    public static final int CLIENT_ID_CHARS_MAX = 255;
+
     private static final String CLIENT_PREFIX = "client-id:";
+
+    /** Returns whether any quota depends on the client id. */
+    static boolean usesClientIds(AccessPolicy policy) {
+        var rest = policy.quotas().tailMap(CLIENT_PREFIX);
+        return !rest.isEmpty() && rest.firstKey().startsWith(CLIENT_PREFIX);
+    }
+
+    /** Returns the entities that include a Kafka client, in Kafka's order of precedence. */
+    static List<QuotaEntity> including(String user, String clientId) {
+        return List.of(
+                new QuotaEntity(user, clientId),
+                new QuotaEntity(user, DEFAULT),
+                new QuotaEntity(user, null),
+                new QuotaEntity(DEFAULT, clientId),
+                new QuotaEntity(DEFAULT, DEFAULT),
+                new QuotaEntity(DEFAULT, null),
+                new QuotaEntity(null, clientId),
+                new QuotaEntity(null, DEFAULT));
+    }
+
+    /** Returns the clients that share this entity's quota with the given one. */
+    QuotaEntity narrowedTo(String actualUser, String actualClientId) {
+        return new QuotaEntity(
+                user == null ? null : actualUser, clientId == null ? null : actualClientId);
+    }
 
     /** The inverse of {@link #key}. */
     public static QuotaEntity ofKey(String key) {

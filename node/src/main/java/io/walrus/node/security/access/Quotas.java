@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class Quotas {
     static final long UNLIMITED = Long.MAX_VALUE;
 
-    /** Beyond this number, further users with the default quota share one bucket. */
+    /** Beyond this number, further clients with the same default quota share one bucket. */
     static final int BUCKETS_MAX = 50_000;
 
     private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -40,8 +40,13 @@ public final class Quotas {
     /** Waiting connections notice a changed quota within this time. */
     private static final long TICK_MILLIS_MAX = 250;
 
-    /** Identifies a bucket by its user and the name of its limit. */
-    record Key(String user, String limit) {}
+    /**
+     * Identifies a bucket by its clients and the name of its limit.
+     *
+     * @param rule the key of its quota in the policy. If that has no such limit, a user's bucket
+     *     has the default quota
+     */
+    record Key(QuotaEntity clients, String rule, String limit) {}
 
     private final Supplier<AccessPolicy> policy;
     private final Scheduler clock;
@@ -64,9 +69,29 @@ public final class Quotas {
         return new QuotaAccount(this, () -> keyOf(identity.get(), limit), onTurn);
     }
 
+    /** Likewise for a Kafka connection, whose quota may also depend on its client id. */
+    public QuotaAccount open(
+            String limit, Supplier<Identity> identity, Supplier<String> clientId, Runnable onTurn) {
+        return new QuotaAccount(this, () -> keyOf(identity.get(), clientId.get(), limit), onTurn);
+    }
+
     /** Decides which connections share a bucket. */
     private static Key keyOf(Identity identity, String limit) {
-        return new Key(identity.user(), limit);
+        return new Key(new QuotaEntity(identity.user(), null), identity.user(), limit);
+    }
+
+    private Key keyOf(Identity identity, String clientId, String limit) {
+        if (QuotaEntity.usesClientIds(policy.get())) {
+            for (QuotaEntity entity : QuotaEntity.including(identity.user(), clientId)) {
+                String rule = entity.key();
+                if (configured(rule, limit) != null) {
+                    return entity.clientId() == null
+                            ? keyOf(identity, limit)
+                            : new Key(entity.narrowedTo(identity.user(), clientId), rule, limit);
+                }
+            }
+        }
+        return keyOf(identity, limit);
     }
 
     /** Returns whether no user has a quota. */
@@ -83,13 +108,18 @@ public final class Quotas {
     }
 
     long rateOf(Key key) {
-        Double own = configured(key.user(), key.limit());
-        Double rate = own != null ? own : configured(AccessPolicy.DEFAULT_USER, key.limit());
+        Double rate = configured(ruleOf(key), key.limit());
         return rate == null ? UNLIMITED : Math.max(1, Math.round(rate));
     }
 
-    private @Nullable Double configured(String user, String limit) {
-        return policy.get().quotas().getOrDefault(user, Map.of()).get(limit);
+    private String ruleOf(Key key) {
+        return key.clients().clientId() != null || configured(key.rule(), key.limit()) != null
+                ? key.rule()
+                : AccessPolicy.DEFAULT_USER;
+    }
+
+    private @Nullable Double configured(String rule, String limit) {
+        return policy.get().quotas().getOrDefault(rule, Map.of()).get(limit);
     }
 
     /** The caller holds the lock for as long as it uses the result. */
@@ -100,11 +130,11 @@ public final class Quotas {
     }
 
     private Key sharedIfFull(Key key) {
-        return buckets.size() < BUCKETS_MAX
-                        || buckets.containsKey(key)
-                        || configured(key.user(), key.limit()) != null
-                ? key
-                : new Key(AccessPolicy.DEFAULT_USER, key.limit());
+        if (buckets.size() < BUCKETS_MAX || buckets.containsKey(key)) {
+            return key;
+        }
+        String rule = ruleOf(key);
+        return new Key(QuotaEntity.ofKey(rule), rule, key.limit());
     }
 
     synchronized int bucketCount() {

@@ -85,6 +85,45 @@ class QuotasTest {
         assertThat(clock.isIdle()).isTrue();
     }
 
+    @Test
+    void mostSpecificQuotaOfAKafkaClientApplies() {
+        QuotaAccount account = openKafka("alice", "app");
+        long rate = 0;
+        for (String key :
+                List.of(
+                        "client-id:",
+                        "client-id:app",
+                        "",
+                        "client-id::",
+                        "client-id:app:",
+                        "alice",
+                        "client-id::alice",
+                        "client-id:app:alice")) {
+            rate += 1_000;
+            limit(key, (double) rate);
+
+            assertThat(account.creditBytes()).as(key).isEqualTo(rate);
+        }
+    }
+
+    @Test
+    void clientsShareAQuotaOnlyIfTheyAgreeInWhatItNames() {
+        limit("client-id:", 100);
+        limit("carol", 100);
+        send(openKafka("alice", "app"), 1_000);
+        send(openKafka("carol", "app"), 1_000);
+
+        assertThat(send(openKafka("bob", "app"), 1)).isFalse();
+        assertThat(send(openKafka("alice", "other"), 1)).isTrue();
+        assertThat(open("alice").isLimited()).isFalse();
+        assertThat(send(openKafka("carol", "other"), 1)).isFalse();
+        assertThat(send(open("carol"), 1)).isFalse();
+    }
+
+    private QuotaAccount openKafka(String name, String clientId) {
+        return quotas.open(PRODUCE_RATE, () -> user(name), () -> clientId, () -> turns++);
+    }
+
     private void limit(String user, double rate) {
         policy =
                 policy.with(

@@ -10,16 +10,20 @@ import io.walrus.node.adapter.kafka.KafkaCluster;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterClientQuotasOptions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
 import org.apache.kafka.common.acl.AclBinding;
@@ -282,7 +286,11 @@ class AccessApisTest {
             assertFails(setQuota(user, RATE, limit), Errors.INVALID_REQUEST);
         }
         for (var entity :
-                List.of(entity("ip", null), entity("user", ""), entity("user", "client-id:a"))) {
+                List.of(
+                        entity("ip", null),
+                        entity("client-id", "x".repeat(256)),
+                        entity("user", ""),
+                        entity("user", "client-id:a"))) {
             assertFails(setQuota(entity, RATE, 1.0), Errors.INVALID_REQUEST);
         }
         assertFails(setQuota(user, "request_percentage", 50.0), Errors.INVALID_REQUEST);
@@ -293,6 +301,29 @@ class AccessApisTest {
                 .get();
 
         assertThat(policy().quotas()).isEmpty();
+    }
+
+    @Test
+    void quotaOfAClientIdThrottlesOnlyThatClient() throws Exception {
+        admin.createTopics(List.of(new NewTopic("paced", 1, (short) 1))).all().get();
+        setQuota(entity("client-id", "slow"), RATE, 1.0).get();
+        assertThat(policy().quotas()).hasSize(1);
+
+        for (String id : List.of("other", "slow")) {
+            var producer = CLUSTER.producer("client.id", id);
+            producer.send(new ProducerRecord<>("paced", "x".repeat(1000))).get();
+
+            var pause =
+                    new MetricName(
+                            "produce-throttle-time-max",
+                            "producer-metrics",
+                            "",
+                            Map.of("client-id", id));
+            double millis =
+                    (double) Objects.requireNonNull(producer.metrics().get(pause)).metricValue();
+            assertThat(millis > 60_000).as(id).isEqualTo(id.equals("slow"));
+        }
+        setQuota(entity("client-id", "slow"), RATE, null).get();
     }
 
     /** Returns the policy once both nodes have it. */
