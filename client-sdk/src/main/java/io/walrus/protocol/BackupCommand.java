@@ -20,7 +20,8 @@ public sealed interface BackupCommand extends Command.OfBackups {
      * {@code topics} and {@code first_id} of an unfinished restore of single topics. The {@code
      * cluster} has {@code transactions} set to true once it has transaction coordinators. {@code
      * compression} is true from feature level 10 on, where backups are compressed and every node
-     * knows {@link LoadPacked}.
+     * knows {@link LoadPacked}. {@code policy} is true if the cluster has users, ACLs or quotas, or
+     * enforces logins.
      *
      * @param afterId the last id of the previous reply, or 0
      */

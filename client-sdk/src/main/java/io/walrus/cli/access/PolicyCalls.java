@@ -64,7 +64,7 @@ public final class PolicyCalls {
      * because the policy may deny the caller further requests.
      */
     public void apply(Policy policy) {
-        String caller = check(new Policy.Question("", "", "alter", "cluster", "")).user();
+        String caller = caller();
         List<Policy.User> users =
                 policy.users().stream()
                         .filter(user -> !user.verifiers().containsValue(""))
@@ -85,6 +85,11 @@ public final class PolicyCalls {
             change(new Policy.Change(batches.get(batches.size() - 1), Policy.EMPTY, true));
         }
         batches.forEach(batch -> change(new Policy.Change(batch, Policy.EMPTY, false)));
+    }
+
+    /** Returns the user name under which the node knows this client. */
+    public String caller() {
+        return check(new Policy.Question("", "", "alter", "cluster", "")).user();
     }
 
     /** Returns the requests that remove any number of ACLs. Those of the cluster come last. */

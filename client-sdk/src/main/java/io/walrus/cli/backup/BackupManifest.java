@@ -4,8 +4,10 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.EntryWriter;
+import io.walrus.internal.Policy;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Partition;
+import io.walrus.report.ReportJson;
 import io.walrus.text.ByteSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,9 +60,15 @@ import java.util.zip.Checksum;
  * @param id differs for every run, so that a restore cannot be resumed with another snapshot
  * @param time when the run began
  * @param cluster the settings of the source, as CATALOG returned them
+ * @param policy the users, ACLs and quotas, which the first line has if there are any
  */
 record BackupManifest(
-        int number, String id, Instant time, JsonObject cluster, List<Part> partitions) {
+        int number,
+        String id,
+        Instant time,
+        JsonObject cluster,
+        List<Part> partitions,
+        Optional<Policy> policy) {
 
     /** The newest format, which differs from format 2 only in that blocks may be compressed. */
     static final int FORMAT = 3;
@@ -328,7 +336,7 @@ record BackupManifest(
     }
 
     BackupManifest withPartitions(List<Part> others) {
-        return new BackupManifest(number, id, time, cluster, others);
+        return new BackupManifest(number, id, time, cluster, others, policy);
     }
 
     Map<Long, Part> partitionsById() {
@@ -404,13 +412,14 @@ record BackupManifest(
 
     void write(OutputStream file, int format) throws IOException {
         var out = new CheckedOutputStream(file, new CRC32C());
-        writeLine(
-                out,
+        var header =
                 new JsonObject()
                         .put("walrus_backup", format)
                         .put("id", id)
                         .put("time", time.toString())
-                        .put("cluster", cluster));
+                        .put("cluster", cluster);
+        policy.ifPresent(rights -> header.put("policy", ReportJson.write(rights)));
+        writeLine(out, header);
         for (Part part : partitions) {
             var blocks = new JsonObject();
             part.blocks()
@@ -499,7 +508,9 @@ record BackupManifest(
                 header.getString("id"),
                 Instant.parse(header.getString("time")),
                 header.getJsonObject("cluster"),
-                partitions);
+                partitions,
+                Optional.ofNullable(header.getJsonObject("policy"))
+                        .map(json -> ReportJson.read(json, Policy.class)));
     }
 
     private static Part parsePart(JsonObject line, int format) {

@@ -9,6 +9,7 @@ import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
+import io.walrus.internal.Policy;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Partition;
 import java.io.IOException;
@@ -54,7 +55,11 @@ final class BackupRun {
     private static final int WARNINGS_MAX = 50;
 
     /** See the options of {@link CreateBackupCommand}. */
-    record Options(boolean skipsLost, boolean repairs, boolean allowsOtherCluster) {}
+    record Options(
+            boolean skipsLost,
+            boolean repairs,
+            boolean allowsOtherCluster,
+            boolean withPasswords) {}
 
     private final BackupCalls calls;
     private final BackupSource source;
@@ -120,7 +125,14 @@ final class BackupRun {
                 repairEarlierSnapshots();
                 damaged = check.damagedAmong(directory.numbers());
             }
-            JsonObject cluster = cluster();
+            // Read last, so that it has the ACLs of the topics that were created meanwhile.
+            JsonObject last = catalog();
+            Optional<Policy> policy = new PolicyCopy(calls).read(last, options.withPasswords());
+            if (policy.isPresent()) {
+                // The level may have risen meanwhile, and 0.3.0 would ignore the policy.
+                directory.chooseFormat(true);
+            }
+            JsonObject cluster = last.getJsonObject("cluster");
             checkSameHistory(clusterId, cluster);
             manifest =
                     new BackupManifest(
@@ -128,7 +140,8 @@ final class BackupRun {
                             id.toString(),
                             time.truncatedTo(ChronoUnit.SECONDS),
                             cluster,
-                            List.copyOf(parts.values()));
+                            List.copyOf(parts.values()),
+                            policy);
         } catch (IOException | RuntimeException failure) {
             store.discard();
             throw failure;

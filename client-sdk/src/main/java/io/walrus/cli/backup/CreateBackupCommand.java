@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         description = "Back up the whole cluster into a directory, or verify a backup.",
         footer = {
             "",
-            "Each run adds a snapshot of all topics with their entries, cursors, groups and settings. The cluster keeps running. Snapshots share their data, so a run copies only new entries. It never changes or deletes an earlier snapshot.",
+            "Each run adds a snapshot of all topics with their entries, cursors, groups and settings, and of the cluster's ACLs and quotas. The cluster keeps running. Snapshots share their data, so a run copies only new entries. It never changes or deletes an earlier snapshot.",
             "",
             "A token needs the admin right on all topics. See also 'walrus snapshot' and 'walrus restore'."
         })
@@ -65,9 +65,16 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
                     "Continue in a directory whose newest snapshot is of another cluster, as after a restore.")
     private boolean allowsOtherCluster;
 
+    @Option(
+            names = "--with-passwords",
+            description =
+                    "Include the users' password verifiers, so that they can log in after a restore. Anyone who can read the backup can then test guesses of the passwords.")
+    private boolean withPasswords;
+
     @Override
     public void run() {
-        for (String option : List.of("--skip-lost", "--repair", "--allow-other-cluster")) {
+        for (String option :
+                List.of("--skip-lost", "--repair", "--allow-other-cluster", "--with-passwords")) {
             if (verifies && spec().findOption(option).<Boolean>getValue()) {
                 throw usageError(option + " cannot be used with --verify, which makes no backup");
             }
@@ -108,7 +115,8 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
                         new BackupCalls(
                                 connection,
                                 new FrameLimit(FrameParser.FRAME_BYTES_MAX_CEILING, 0))) {
-            var options = new BackupRun.Options(skipsLost, repairs, allowsOtherCluster);
+            var options =
+                    new BackupRun.Options(skipsLost, repairs, allowsOtherCluster, withPasswords);
             var run = new BackupRun(calls, directory, root.streams(), options);
             BackupManifest manifest = run.run(UUID.randomUUID(), Instant.now());
             root.writeLine(
@@ -117,6 +125,7 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
                                     manifest.summary(),
                                     ByteSize.text(directory.blocks().addedBytes())));
             root.writeLine("Saved as snapshot %d.".formatted(manifest.number()));
+            manifest.policy().map(PolicyCopy::describeSaved).ifPresent(root::note);
             reportDamage(root, run.damagedSnapshots());
             return manifest;
         }

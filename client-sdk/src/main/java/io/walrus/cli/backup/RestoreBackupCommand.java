@@ -67,6 +67,12 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
     private boolean keepsAll;
 
     @Option(
+            names = "--skip-access",
+            description =
+                    "Do not restore the users, ACLs and quotas. Only the cluster's own rules then protect the restored topics. --topic implies this.")
+    private boolean skipsPolicy;
+
+    @Option(
             names = "--abort",
             description =
                     "Abandon the cluster's unfinished restore, and delete what it has copied.")
@@ -126,7 +132,11 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
                 report(
                         root,
                         new RestoreRun(calls, limit, directory, chosen, root.streams())
-                                .run(number == null ? OptionalInt.empty() : OptionalInt.of(number)),
+                                .run(
+                                        number == null
+                                                ? OptionalInt.empty()
+                                                : OptionalInt.of(number),
+                                        skipsPolicy),
                         chosen);
             }
         } catch (IOException failure) {
@@ -137,7 +147,7 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
         }
     }
 
-    private static void report(WalrusCommand root, BackupManifest restored, RestoredTopics chosen) {
+    private void report(WalrusCommand root, BackupManifest restored, RestoredTopics chosen) {
         if (chosen.isWholeCluster()) {
             root.writeLine(
                     "Restored the backup of %s: %s."
@@ -153,6 +163,12 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
             if (restored.partitions().stream().anyMatch(Part::isInternal)) {
                 root.note("Dead letters from before the restore cannot be redriven.");
             }
+        }
+        if (chosen.isWholeCluster() && !skipsPolicy) {
+            restored.policy().map(PolicyCopy::describeRestored).ifPresent(root::note);
+        } else if (restored.policy().isPresent()) {
+            root.note(
+                    "The snapshot's users, ACLs and quotas were not restored, so this cluster's own rules apply to the topics.");
         }
         CreateBackupCommand.warnOfLostSegments(root, restored);
     }

@@ -81,8 +81,10 @@ final class RestoreRun {
         this.streams = streams;
     }
 
-    /** Returns the part of the snapshot that was restored. */
-    BackupManifest run(OptionalInt number) throws IOException {
+    /**
+     * Returns the part of the snapshot that was restored. Single topics come without the policy.
+     */
+    BackupManifest run(OptionalInt number, boolean skipsPolicy) throws IOException {
         JsonObject catalog = calls.json(new BackupCommand.Catalog(0));
         BackupManifest snapshot =
                 number.isPresent() ? directory.snapshot(number.getAsInt()) : choose(catalog);
@@ -99,6 +101,9 @@ final class RestoreRun {
         checkTarget(catalog);
         BackupManifest selected = topics.select(snapshot);
         checkFits(new BackupCheck(directory, streams).verify(selected));
+        if (topics.isWholeCluster() && !skipsPolicy) {
+            snapshot.policy().ifPresent(policy -> new PolicyCopy(calls).restore(policy, catalog));
+        }
         List<Part> parts = begin(selected, catalog);
         try {
             loadAll(parts);

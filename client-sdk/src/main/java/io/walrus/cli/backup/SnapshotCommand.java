@@ -10,6 +10,7 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
+import io.walrus.internal.Policy;
 import io.walrus.text.ByteSize;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -93,6 +94,9 @@ final class SnapshotCommand extends Subcommand.Parent {
                     .put("topics", new JsonArray(List.copyOf(one.topics())))
                     .put("entries", one.entries())
                     .put("bytes", one.bytes());
+            one.policy()
+                    .map(policy -> policy.users().stream().map(Policy.User::name).toList())
+                    .ifPresent(users -> row.put("users", new JsonArray(users)));
             table.row(
                     number,
                     one.time(),

@@ -85,7 +85,7 @@ public final class BackupCommands {
         return run(
                 streams -> {
                     try (var directory = BackupDirectory.forWriting(dir)) {
-                        var options = new BackupRun.Options(false, false, false);
+                        var options = new BackupRun.Options(false, false, false, false);
                         return new BackupRun(calls(connection), directory, streams, options)
                                 .run(new UUID(0, directory.nextNumber()), Instant.EPOCH)
                                 .number();
@@ -105,7 +105,7 @@ public final class BackupCommands {
                         var topics = new RestoredTopics(new TreeMap<>(names), false);
                         var limit = new FrameLimit(1 << 20, 0);
                         return new RestoreRun(calls(connection), limit, directory, topics, streams)
-                                .run(OptionalInt.of(snapshot))
+                                .run(OptionalInt.of(snapshot), false)
                                 .number();
                     }
                 });

@@ -2,6 +2,7 @@ package io.walrus.node.operation.backup;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
@@ -97,6 +98,9 @@ public final class BackupReads {
         }
         var json = new JsonObject().put("cluster", cluster).put("partitions", page);
         json.put("compression", view.featureLevel() >= FeatureLevel.SAFEGUARDS);
+        if (!view.access().equals(AccessPolicy.NONE)) {
+            json.put("policy", true);
+        }
         json.putNull("restoring_topics");
         view.restore().ifPresent(pending -> describe(pending, json));
         return json;

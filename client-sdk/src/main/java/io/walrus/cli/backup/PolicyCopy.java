@@ -1,0 +1,150 @@
+package io.walrus.cli.backup;
+
+import io.vertx.core.json.JsonObject;
+import io.walrus.cli.access.PolicyCalls;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.internal.Policy;
+import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
+
+/**
+ * Copies the users, ACLs and quotas from a cluster to a snapshot, and back.
+ *
+ * <p>A restore stores them before it begins. Every node applies the metadata in order, so none can
+ * show a restored topic without its ACLs.
+ */
+final class PolicyCopy {
+    private static final int READS_MAX = 10;
+    private static final int NAMED_USERS_MAX = 20;
+    private static final String SKIP_ADVICE =
+            "To restore the data without its users, ACLs and quotas, add --skip-access";
+
+    private final PolicyCalls calls;
+
+    PolicyCopy(BackupCalls calls) {
+        this.calls = new PolicyCalls(calls::call);
+    }
+
+    /**
+     * Returns the policy, if a reply to CATALOG says that there is one. It reads until two results
+     * agree, because the pages of one read could have a new grant but miss its denial.
+     */
+    Optional<Policy> read(JsonObject catalog, boolean withVerifiers) {
+        if (!catalog.getBoolean("policy", false)) {
+            return Optional.empty();
+        }
+        Policy before = calls.read(withVerifiers);
+        for (int reads = 1; reads < READS_MAX; reads++) {
+            Policy now = calls.read(withVerifiers);
+            if (now.equals(before)) {
+                return Optional.of(now);
+            }
+            before = now;
+        }
+        throw new CliFailure(
+                ExitCode.REFUSED,
+                "the users, ACLs or quotas kept changing, so no snapshot was made; run the backup again");
+    }
+
+    /** Adds a policy to the cluster's. The caller keeps its password, and therefore its login. */
+    void restore(Policy policy, JsonObject catalog) {
+        // Compression is allowed from level 10 on.
+        if (!BackupCalls.allowsCompression(catalog)) {
+            throw refused(
+                    "they require feature level 10; upgrade all nodes, and run 'walrus cluster upgrade'");
+        }
+        String caller = calls.caller();
+        if (mayLockOut(policy, caller)) {
+            throw refused(
+                    "they could lock out '%s' during the restore; start a node with --tokens, and use a token that has the admin right on all topics"
+                            .formatted(caller));
+        }
+        List<Policy.User> others =
+                policy.users().stream().filter(user -> !user.name().equals(caller)).toList();
+        try {
+            calls.apply(new Policy(policy.isEnforced(), others, policy.acls(), policy.quotas()));
+        } catch (CliFailure failure) {
+            throw new CliFailure(
+                    failure.exitCode(),
+                    "%s. No topic was restored. %s".formatted(failure.getMessage(), SKIP_ADVICE));
+        }
+    }
+
+    /** No ACL applies to a token, whereas any ACL takes its resource from anonymous clients. */
+    private static boolean mayLockOut(Policy policy, String caller) {
+        if (caller.equals("ANONYMOUS")) {
+            return policy.isEnforced().orElse(false) || !policy.acls().isEmpty();
+        }
+        return !caller.startsWith("token:")
+                && policy.acls().stream()
+                        .filter(acl -> acl.permission().equals("deny"))
+                        .map(Policy.Rule::principal)
+                        .anyMatch(List.of("User:*", "User:" + caller)::contains);
+    }
+
+    private static CliFailure refused(String why) {
+        return new CliFailure(
+                ExitCode.REFUSED,
+                "nothing was changed, because the snapshot has users, ACLs or quotas, and %s. %s"
+                        .formatted(why, SKIP_ADVICE));
+    }
+
+    /** Tells the operator what a snapshot contains. */
+    static String describeSaved(Policy policy) {
+        String saved =
+                "The snapshot has %s, %s."
+                        .formatted(counted(policy.users().size(), "user"), rulesOf(policy));
+        if (policy.users().isEmpty()) {
+            return saved;
+        }
+        return saved
+                + (withoutPassword(policy).isEmpty()
+                        ? " Keep it secret, because its verifiers let a reader test guesses of the passwords."
+                        : " It has no passwords, so the users must be created again after a restore; --with-passwords includes them.");
+    }
+
+    /** Tells the operator what a restore has brought back, and what is left to do. */
+    static String describeRestored(Policy policy) {
+        var sentences = new StringJoiner(" ").add("Restored " + rulesOf(policy) + ".");
+        if (policy.isEnforced().orElse(false)) {
+            sentences.add("Every node now requires a login.");
+        }
+        List<String> missing = withoutPassword(policy);
+        if (!missing.isEmpty()) {
+            sentences.add(
+                    "The snapshot has no passwords, so run 'walrus user create' for each of these users that the cluster lacks: %s%s."
+                            .formatted(
+                                    String.join(
+                                            ", ",
+                                            missing.subList(
+                                                    0, Math.min(missing.size(), NAMED_USERS_MAX))),
+                                    missing.size() > NAMED_USERS_MAX
+                                            ? ", and the others that 'walrus snapshot list -o json' shows"
+                                            : ""));
+        } else if (!policy.users().isEmpty()) {
+            sentences.add(
+                    "Restored %s with the passwords from the time of the backup; your own login is unchanged."
+                            .formatted(counted(policy.users().size(), "user")));
+        }
+        return sentences.toString();
+    }
+
+    private static List<String> withoutPassword(Policy policy) {
+        return policy.users().stream()
+                .filter(user -> user.verifiers().containsValue(""))
+                .map(Policy.User::name)
+                .toList();
+    }
+
+    private static String rulesOf(Policy policy) {
+        return counted(policy.acls().size(), "ACL")
+                + " and "
+                + counted(policy.quotas().size(), "quota");
+    }
+
+    private static String counted(int count, String noun) {
+        return "%,d %s%s".formatted(count, noun, count == 1 ? "" : "s");
+    }
+}

@@ -1,0 +1,155 @@
+package io.walrus.node.operation.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.metadata.AccessPolicy;
+import io.walrus.metadata.Acl;
+import io.walrus.metadata.ChangeAccess;
+import io.walrus.node.Policies;
+import io.walrus.node.security.access.NewToken;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Snapshot 1 of a cluster with users has no passwords, and snapshot 2 has them. */
+final class BackupPolicyTest {
+    private static final List<String> ALL = List.of("*");
+    private static final NewToken ROOT = NewToken.of("root", ALL, ALL, ALL);
+
+    @TempDir private static Path shared;
+    private static Path backup;
+    private static String asRoot;
+    private static String alice;
+    private static AccessPolicy policy;
+
+    @TempDir private Path dir;
+
+    @BeforeAll
+    static void backUp() throws IOException {
+        Files.writeString(shared.resolve("tokens"), "{\"tokens\":[" + ROOT.entry() + "]}");
+        asRoot = " --token-file " + Files.writeString(shared.resolve("root"), ROOT.token());
+        backup = shared.resolve("backup");
+        try (var source = withTokens(shared.resolve("source"))) {
+            source.run("AUTH " + ROOT.token(), "REGISTER t", "PUT t first");
+            alice = Policies.createUser(source.node(1), "alice", "password");
+            Policies.add(
+                    source.node(1),
+                    Acl.allow("alice", Acl.Operation.READ, Acl.Resource.TOPIC, "t"),
+                    Acl.allow("bob", Acl.Operation.ALL, Acl.Resource.CLUSTER, Acl.CLUSTER_NAME)
+                            .denied());
+            Policies.apply(
+                    source.node(1),
+                    ChangeAccess.ofQuotas(
+                            List.of(
+                                    new ChangeAccess.Quota(
+                                            "", AccessPolicy.PRODUCE_RATE, Optional.of(1e6)))));
+            policy = source.node(1).view().access();
+            assertThat(source.cli("backup " + backup + asRoot).succeeded().err())
+                    .contains("1 user, 2 ACLs and 1 quota", "no passwords");
+            assertThat(source.cli("backup --with-passwords " + backup + asRoot).succeeded().err())
+                    .contains("Keep it secret");
+        }
+    }
+
+    @Test
+    void verifiersAreSavedOnlyOnRequestAndPrivately() throws IOException {
+        String[] verifiers =
+                policy.users().values().stream()
+                        .flatMap(user -> user.values().stream())
+                        .toArray(String[]::new);
+        assertThat(backup.resolve("snapshots/00000001.jsonl"))
+                .content()
+                .doesNotContain(verifiers)
+                .contains("\"policy\":{\"enforced\":true,\"users\":[{\"name\":\"alice\"");
+        Path secret = backup.resolve("snapshots/00000002.jsonl");
+        assertThat(secret).content().contains(verifiers);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(secret)))
+                .isEqualTo("rw-------");
+    }
+
+    @Test
+    void policyIsInForceBeforeAnyTopicAppears() throws IOException {
+        try (var target = withTokens(dir)) {
+            var atFinish = new AtomicReference<AccessPolicy>();
+            target.cli(
+                            "restore " + backup + asRoot,
+                            "\"finish\"",
+                            () -> atFinish.set(target.node(1).view().access()))
+                    .succeeded();
+            assertThat(atFinish).hasValue(policy);
+            target.run("AUTH " + alice);
+            assertThat(target.ask("FETCH t 1 0")).isEqualTo("OK 1 first");
+            assertThat(target.ask("PUT t second")).startsWith("ERR FORBIDDEN");
+        }
+    }
+
+    @Test
+    void usersWithoutPasswordsAreNamed() throws IOException {
+        try (var target = withTokens(dir)) {
+            assertThat(target.cli("restore --snapshot 1 " + backup + asRoot).succeeded().err())
+                    .contains("walrus user create", "alice");
+            assertThat(target.node(1).view().access())
+                    .isEqualTo(
+                            new AccessPolicy(
+                                    true, new TreeMap<>(), policy.acls(), policy.quotas()));
+        }
+    }
+
+    @Test
+    void restoreNeverLocksOutItsUser() throws IOException {
+        try (var target = withTokens(dir.resolve("data"))) {
+            assertThat(target.cli("restore " + backup + asNewAdmin(target, "bob")).failedWith(1))
+                    .contains("lock out 'bob'");
+            String login = asNewAdmin(target, "alice");
+            target.cli("restore " + backup + login).succeeded();
+            target.cli("topic list" + login).succeeded();
+        }
+    }
+
+    @Test
+    void openClusterGetsProtectedDataOnlyOnRequest() throws IOException {
+        try (var target = new BackupCluster(dir, 1)) {
+            assertThat(target.cli("restore " + backup).failedWith(1))
+                    .contains("--tokens", "--skip-access");
+            assertThat(target.node(1).view().restore()).isEmpty();
+            assertThat(target.cli("restore --skip-access " + backup).succeeded().err())
+                    .contains("were not restored");
+            target.cli("restore --topic t --as u " + backup).succeeded();
+            assertThat(target.node(1).view().access()).isEqualTo(AccessPolicy.NONE);
+        }
+    }
+
+    @Test
+    void olderFeatureLevelIsRefused() throws IOException {
+        try (var target = new BackupCluster(dir, 1, draft -> draft.initialFeatureLevel = 9)) {
+            assertThat(target.cli("restore " + backup).failedWith(1))
+                    .contains("walrus cluster upgrade");
+        }
+    }
+
+    private String asNewAdmin(BackupCluster cluster, String user) throws IOException {
+        String login = Policies.createUser(cluster.node(1), user, "another");
+        for (Acl.Resource resource : Acl.Resource.values()) {
+            Policies.add(cluster.node(1), Acl.allow(user, Acl.Operation.ALL, resource, "*"));
+        }
+        return " --token-file " + Files.writeString(dir.resolve(user), login);
+    }
+
+    private static BackupCluster withTokens(Path data) throws IOException {
+        return new BackupCluster(
+                data,
+                1,
+                draft -> {
+                    draft.tokensFile = shared.resolve("tokens").toString();
+                    draft.clusterSecret = "secret";
+                });
+    }
+}
