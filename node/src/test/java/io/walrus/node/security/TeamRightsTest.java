@@ -184,6 +184,18 @@ final class TeamRightsTest {
     }
 
     @Test
+    void actionKeepsItsBodyDuringTheLoginAndNeedsTheGroup() {
+        String token = team("mover");
+        Policies.add(
+                node.node(),
+                Acl.allow("mover", READ, TOPIC, "shop.orders"),
+                Acl.allow("mover", READ, GROUP, "shop.g"));
+
+        assertThat(previewMove(token, "shop.g")).contains("consequences");
+        assertThat(previewMove(token, "hr.g")).contains("'read' on group 'hr.g'");
+    }
+
+    @Test
     void startingNodeAnswersOnlyProbes() throws IOException {
         Vertx vertx = Vertx.vertx();
         try (var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -237,6 +249,24 @@ final class TeamRightsTest {
         page.text("document.getElementById('user').value = 'web'");
         page.text("document.getElementById('token').value = '" + password + "'");
         page.pressEnterOn("#token");
+    }
+
+    private static String previewMove(String token, String group) {
+        String body = JsonObject.of("topic", "shop.orders", "group", group, "to", "end").encode();
+        URI uri =
+                URI.create(
+                        "http://127.0.0.1:"
+                                + node.node().httpPort()
+                                + "/api/v1/actions/move/preview");
+        var request =
+                HttpRequest.newBuilder(uri)
+                        .headers(
+                                "Authorization",
+                                "Bearer " + token,
+                                "Content-Type",
+                                "application/json")
+                        .POST(HttpRequest.BodyPublishers.ofString(body));
+        return HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join().body();
     }
 
     private static void begin(RawClient client, String id, String cursor) {

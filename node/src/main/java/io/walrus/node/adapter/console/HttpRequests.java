@@ -8,12 +8,15 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.status.NodeHealth;
 import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.Need;
 import io.walrus.node.security.access.RequestLogins;
+import io.walrus.node.task.Failures;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Stages;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 
@@ -69,8 +72,12 @@ final class HttpRequests {
         if (!isAdmitted) {
             answer.response().putHeader("Connection", "close");
         }
+        unlessMalformed(answer, () -> check(request, isAdmitted, answer));
+    }
+
+    private static void unlessMalformed(HttpAnswer answer, Runnable step) {
         try {
-            check(request, isAdmitted, answer);
+            step.run();
         } catch (IllegalArgumentException unreadable) {
             answer.problem(
                     400, "malformed request; each % must be followed by two hexadecimal digits");
@@ -94,15 +101,42 @@ final class HttpRequests {
             answer.problem(
                     405, "this path is read-only; expected GET or HEAD, got " + request.method());
         } else {
-            Viewer viewer = Viewer.of(request, logins, options);
-            Optional<String> outage = viewer.outage();
-            if (outage.isPresent() && !isPublic(request.path())) {
-                refuseForNow(request, outage.get(), answer);
-            } else if (isAllowed(request.path(), viewer)) {
-                route(request, viewer, answer);
-            } else {
-                refuseWithoutRights(request, viewer, answer);
-            }
+            logIn(request, answer);
+        }
+    }
+
+    /** Passwords and signatures are checked on other threads, while the request's body waits. */
+    private void logIn(HttpServerRequest request, HttpAnswer answer) {
+        String header = isPublic(request.path()) ? null : request.getHeader("Authorization");
+        CompletableFuture<AccessGate> login =
+                logins.gateOf(
+                        request.remoteAddress().hostAddress(),
+                        ShownToken.userIn(header),
+                        ShownToken.in(header));
+        if (login.isDone() && !login.isCompletedExceptionally()) {
+            admit(request, login.join(), answer);
+            return;
+        }
+        request.pause();
+        onEventLoop(login)
+                .onComplete(
+                        gate -> unlessMalformed(answer, () -> admit(request, gate, answer)),
+                        busy -> refuseForNow(request, Failures.causeOf(busy).getMessage(), answer))
+                .onComplete(done -> request.resume());
+    }
+
+    private void admit(HttpServerRequest request, AccessGate gate, HttpAnswer answer) {
+        if (request.response().closed()) {
+            return;
+        }
+        Viewer viewer = Viewer.of(request, gate, options);
+        Optional<String> outage = viewer.outage();
+        if (outage.isPresent() && !isPublic(request.path())) {
+            refuseForNow(request, outage.get(), answer);
+        } else if (isAllowed(request.path(), viewer)) {
+            route(request, viewer, answer);
+        } else {
+            refuseWithoutRights(request, viewer, answer);
         }
     }
 

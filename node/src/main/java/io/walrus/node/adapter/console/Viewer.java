@@ -12,7 +12,6 @@ import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.Need;
-import io.walrus.node.security.access.RequestLogins;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -53,14 +52,10 @@ final class Viewer {
         this.isFromAnotherSite = "cross-site".equals(site) || "same-site".equals(site);
     }
 
-    static Viewer of(HttpServerRequest request, RequestLogins logins, ConsoleOptions options) {
-        String authorization = request.getHeader("Authorization");
+    static Viewer of(HttpServerRequest request, AccessGate gate, ConsoleOptions options) {
         return new Viewer(
-                logins.gateOf(
-                        request.remoteAddress().hostAddress(),
-                        ShownToken.userIn(authorization),
-                        ShownToken.in(authorization)),
-                authorization,
+                gate,
+                request.getHeader("Authorization"),
                 options.isLoopback(),
                 request.getHeader("Sec-Fetch-Site"));
     }

@@ -135,9 +135,7 @@ public final class AccessGate {
         return TransactionalProducer.isAnonymous(id) && (isToken() || mayUseRandomId(id));
     }
 
-    /**
-     * A random id fences nobody, so it needs no rule of its own from a user who has a use for it.
-     */
+    /** A random id fences no other producer, so a right on any topic is enough. */
     private boolean mayUseRandomId(String id) {
         Rights rights = rights();
         return !new Need(Operation.WRITE, Resource.TRANSACTIONAL_ID, id).isDeniedBy(rights)

@@ -4,6 +4,7 @@ import io.walrus.internal.PasswordToken;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,8 @@ public final class RequestLogins {
     private final String salt = UUID.randomUUID().toString();
 
     /** By a salted hash of the host and the credentials, the least recently used first. */
-    private final Map<String, AccessGate> gates = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<String, CompletableFuture<AccessGate>> gates =
+            new LinkedHashMap<>(16, 0.75f, true);
 
     private @Nullable AccessRules checkedWith;
 
@@ -27,12 +29,13 @@ public final class RequestLogins {
     }
 
     /**
-     * Returns a gate, which is anonymous if the credentials are wrong.
+     * Returns a gate, which is anonymous if the credentials are wrong. It may complete on another
+     * thread, and fails if the node cannot check them now.
      *
      * @param user the name of basic authentication, or empty. A token works with any name
      * @param secret a password, anything that AUTH takes, or empty
      */
-    public AccessGate gateOf(String host, String user, String secret) {
+    public CompletableFuture<AccessGate> gateOf(String host, String user, String secret) {
         AccessRules rules = control.rules();
         boolean isPassword =
                 !user.isEmpty()
@@ -46,19 +49,32 @@ public final class RequestLogins {
             gates.clear();
             checkedWith = rules;
         }
-        AccessGate gate =
-                gates.computeIfAbsent(
-                        TokenHash.of(salt + host + " " + token), key -> logIn(host, token));
+        CompletableFuture<AccessGate> gate =
+                gates.compute(
+                        TokenHash.of(salt + host + " " + token),
+                        (key, known) ->
+                                known == null || known.isCompletedExceptionally()
+                                        ? logIn(host, token)
+                                        : known);
         if (gates.size() > REMEMBERED_MAX) {
             gates.remove(gates.keySet().iterator().next());
         }
         return gate;
     }
 
-    private AccessGate logIn(String host, String token) {
+    private CompletableFuture<AccessGate> logIn(String host, String token) {
         AccessGate gate = control.newGate(Origin.of(host));
-        if (!token.isEmpty()) {
-            gate.login().introduce(token);
+        return token.isEmpty()
+                ? CompletableFuture.completedFuture(gate)
+                : gate.login()
+                        .authenticate(token)
+                        .thenApply(outcome -> ifDecided(gate, outcome))
+                        .toCompletableFuture();
+    }
+
+    private static AccessGate ifDecided(AccessGate gate, Login.Outcome outcome) {
+        if (outcome.isTemporary()) {
+            throw new IllegalStateException(outcome.refusal());
         }
         return gate;
     }

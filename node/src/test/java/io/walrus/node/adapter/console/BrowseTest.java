@@ -36,7 +36,8 @@ final class BrowseTest {
         var viewer =
                 new Viewer(
                         new RequestLogins(AccessControl.of(() -> rules))
-                                .gateOf("127.0.0.1", "", token.token()),
+                                .gateOf("127.0.0.1", "", token.token())
+                                .join(),
                         "Bearer " + token.token(),
                         true,
                         null);

@@ -40,7 +40,7 @@ final class AccessGateTest {
     private AccessPolicy policy = AccessPolicy.NONE.with(password(VERIFIER));
     private final AccessControl control = new AccessControl(() -> tokens, () -> policy);
     private final RequestLogins logins = new RequestLogins(control);
-    private final AccessGate gate = logins.gateOf("127.0.0.1", "alice", "secret");
+    private final AccessGate gate = logins.gateOf("127.0.0.1", "alice", "secret").join();
 
     @ParameterizedTest
     @CsvSource(
@@ -135,23 +135,23 @@ final class AccessGateTest {
 
         control.policyLoaded(() -> TimeUnit.SECONDS.toNanos(61));
         assertThat(answer("GET t")).startsWith("NO_LEADER");
-        assertThat(logins.gateOf("127.0.0.1", "any", TOKEN.token()).outage()).isEmpty();
+        assertThat(logins.gateOf("127.0.0.1", "any", TOKEN.token()).join().outage()).isEmpty();
 
         tokens = Tokens.open();
         policy = AccessPolicy.NONE;
-        assertThat(logins.gateOf("127.0.0.1", "", "").outage()).isEmpty();
+        assertThat(logins.gateOf("127.0.0.1", "", "").join().outage()).isEmpty();
     }
 
     @Test
     void passwordIsCheckedOnceUntilItChanges() {
-        assertThat(logins.gateOf("127.0.0.1", "alice", "secret")).isSameAs(gate);
-        assertThat(logins.gateOf("127.0.0.2", "alice", "secret")).isNotSameAs(gate);
-        assertThat(logins.gateOf("127.0.0.1", "alice", "next").isIntroduced()).isFalse();
+        assertThat(logins.gateOf("127.0.0.1", "alice", "secret").join()).isSameAs(gate);
+        assertThat(logins.gateOf("127.0.0.2", "alice", "secret").join()).isNotSameAs(gate);
+        assertThat(logins.gateOf("127.0.0.1", "alice", "next").join().isIntroduced()).isFalse();
 
         policy = policy.with(password(ScramVerifier.of(ScramVerifier.Mechanism.SHA_256, "next")));
 
-        assertThat(logins.gateOf("127.0.0.1", "alice", "secret").isIntroduced()).isFalse();
-        assertThat(logins.gateOf("127.0.0.1", "alice", "next").isIntroduced()).isTrue();
+        assertThat(logins.gateOf("127.0.0.1", "alice", "secret").join().isIntroduced()).isFalse();
+        assertThat(logins.gateOf("127.0.0.1", "alice", "next").join().isIntroduced()).isTrue();
     }
 
     @Test
