@@ -50,9 +50,10 @@ public record MetricsReport(
     public record Membership(List<List<Integer>> configs, Map<Integer, Member> nodes) {}
 
     /**
-     * Where a member listens, as {@code host:port}.
+     * Where a member listens, as {@code host:port}. The addresses are those of the client's
+     * listener, and are empty if the member does not have it.
      *
-     * @param addr its Raft port
+     * @param addr its Raft port, which only the default listener reports
      * @param raftTls whether all Raft connections to it use TLS; empty if there are none, or if the
      *     reporting node does not use TLS
      */

@@ -11,6 +11,7 @@ import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.Login;
 import io.walrus.node.security.access.LoginMethod;
+import io.walrus.node.security.access.Origin;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
@@ -53,6 +54,7 @@ final class RequestDispatcher {
     private final DataPlane plane;
     private final NativeVerbs verbs;
     private final NodeReports reports;
+    private final Origin origin;
     private final MemoryOwner memory = new MemoryOwner();
     private final Reservation replies;
     private final boolean ownsBuffers;
@@ -92,7 +94,8 @@ final class RequestDispatcher {
         this.gate = gate;
         this.plane = services.plane();
         this.verbs = services.verbs();
-        this.reports = services.reports();
+        this.origin = gate.login().origin();
+        this.reports = services.reports().on(origin.listener());
     }
 
     /**
@@ -140,10 +143,14 @@ final class RequestDispatcher {
     /**
      * Starts the requests of a batch; those that the connection has no right to are refused here.
      *
-     * @param settle told the replies; those that are there at once before this returns
+     * @param session told the replies; those that are there at once before this returns
      * @param afterwards run after each later reply
      */
-    void start(RequestBatch batch, Settle settle, Runnable afterwards) {
+    void start(RequestBatch batch, Settle session, Runnable afterwards) {
+        Settle settle =
+                origin.listener().isEmpty()
+                        ? session
+                        : (index, reply) -> session.settle(index, translated(reply));
         Settle audited = VerbAudit.recording(gate, batch, settle);
         starting = Thread.currentThread();
         try {
@@ -162,6 +169,12 @@ final class RequestDispatcher {
         } finally {
             starting = null;
         }
+    }
+
+    private Reply translated(Reply reply) {
+        return reply instanceof Reply.Err err
+                ? new Reply.Err(err.code(), reports.translate(err.message()))
+                : reply;
     }
 
     private boolean isAllowed(RequestBatch batch) {
@@ -388,7 +401,7 @@ final class RequestDispatcher {
     }
 
     private CompletionStage<Reply> introduce(String token) {
-        if (services.isPeerToken(token)) {
+        if (origin.listener().isEmpty() && services.isPeerToken(token)) {
             isPeer = true;
             gate = AccessGate.trusted();
             replies.chargeTo(services.memory().budget(NodeMemory.Use.PEERS));

@@ -136,7 +136,7 @@ public final class ListenerText {
                 "%s-port: expected 0 to 65535, got '%s'".formatted(protocol, number));
         String told = advertised.hostOr(host);
         require(
-                !told.isEmpty()
+                told.matches("[\\w.:%-]+")
                         && told.length() <= HOST_LENGTH_MAX
                         && !OptionRules.isWildcard(told),
                 "clients cannot connect to '%s'; set %s to the address that they use"

@@ -8,6 +8,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.observe.ClientTopics;
+import io.walrus.node.observe.ListenerView;
 import io.walrus.node.observe.health.NodeCondition;
 import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.observe.status.NodeStatus;
@@ -59,6 +60,7 @@ public final class NodeReports {
     private final OpenCounts counts;
     private final NodeStatus status;
     private final ReplicaReports replicas;
+    private final String listener;
 
     /** How many entries open segments have so far: their leader alone knows. */
     public interface OpenCounts {
@@ -75,12 +77,35 @@ public final class NodeReports {
             Supplier<RaftStatus> raft,
             OpenCounts counts,
             NodeStatus status) {
+        this(server, view, raft, counts, status, "");
+    }
+
+    private NodeReports(
+            Server server,
+            Supplier<ClusterMetadata> view,
+            Supplier<RaftStatus> raft,
+            OpenCounts counts,
+            NodeStatus status,
+            String listener) {
+        this.listener = listener;
         this.server = server;
         this.view = view;
         this.raft = raft;
         this.counts = counts;
         this.status = status;
         this.replicas = new ReplicaReports(status);
+    }
+
+    /** Returns reports that contain only the addresses of a listener. */
+    public NodeReports on(String name) {
+        return name.equals(listener)
+                ? this
+                : new NodeReports(server, view, raft, counts, status, name);
+    }
+
+    /** See {@link ListenerView#translate}. */
+    public String translate(String message) {
+        return new ListenerView(view.get(), listener).translate(message);
     }
 
     public Server server() {
@@ -131,7 +156,7 @@ public final class NodeReports {
                         Optional.of(status.rebalancing()),
                         replicas.warnings(),
                         replicas.usage());
-        return ReportJson.write(metrics).encode();
+        return translate(ReportJson.write(metrics).encode());
     }
 
     /**
@@ -162,7 +187,7 @@ public final class NodeReports {
             topics = shown.size();
             partitions = shown.stream().mapToLong(TopicMetadata::partitions).sum();
         }
-        return ReportJson.write(verdict.report(visible, topics, partitions)).encode();
+        return translate(ReportJson.write(verdict.report(visible, topics, partitions)).encode());
     }
 
     /** Whether the topics are too numerous for a report to be built on an event loop. */
@@ -175,12 +200,12 @@ public final class NodeReports {
         return view.topics().size() > QUICK_TOPICS_MAX;
     }
 
-    private static MetricsReport.Member address(
-            ClusterMetadata now, NodeMetadata node, RaftStatus raft) {
+    private MetricsReport.Member address(ClusterMetadata now, NodeMetadata node, RaftStatus raft) {
+        var shown = new ListenerView(now, listener);
         return new MetricsReport.Member(
-                node.raftAddress(),
-                node.clientHost() + ":" + node.clientPort(),
-                now.kafkaAddress(node.id()).map(kafka -> kafka.host() + ":" + kafka.port()),
+                shown.raftAddress(node),
+                shown.clientAddress(node).orElse(""),
+                shown.kafkaAddress(node),
                 Optional.of(now.traitsOf(node.id()).zone()).filter(zone -> !zone.isEmpty()),
                 Optional.ofNullable(raft.encrypted().get(node.id())));
     }

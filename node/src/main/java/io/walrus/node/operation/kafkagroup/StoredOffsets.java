@@ -20,6 +20,7 @@ import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TransactionalProducer;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -204,13 +205,16 @@ public final class StoredOffsets implements Coordinator {
     /** No event reports that a node with a Kafka port is live again. */
     @Override
     public long tick() {
-        return ports.areOnlyElsewhere() ? 0 : IDLE;
+        return ports.areMoreElsewhere() ? 0 : IDLE;
     }
 
-    /** Rollovers rotate through the live nodes, so they reach one that has a Kafka port. */
+    /**
+     * Rollovers rotate through the live nodes, so they reach one that more Kafka clients can
+     * connect to.
+     */
     @Override
     public boolean wantsRollover() {
-        return ports.areOnlyElsewhere() && ports.isAnyLive();
+        return ports.areMoreOnALiveNode();
     }
 
     @Override
@@ -238,14 +242,33 @@ public final class StoredOffsets implements Coordinator {
     /** The Kafka ports of the cluster, as this node sees them. */
     record KafkaPorts(int self, MetadataService metadata, Supplier<Set<Integer>> liveNodes) {
 
-        boolean areOnlyElsewhere() {
-            ClusterMetadata view = metadata.view();
-            return !view.kafkaAddresses().isEmpty() && view.kafkaAddress(self).isEmpty();
+        boolean areMoreElsewhere() {
+            return areMoreOnAny(metadata.view().nodes().keySet());
+        }
+
+        boolean areMoreOnALiveNode() {
+            return areMoreElsewhere() && areMoreOnAny(liveNodes.get());
         }
 
         boolean isAnyLive() {
+            return liveNodes.get().stream().anyMatch(id -> !listenersOf(id).isEmpty());
+        }
+
+        /** Only a proper superset counts, or two nodes would pass the groups back and forth. */
+        private boolean areMoreOnAny(Set<Integer> nodes) {
+            Set<String> own = listenersOf(self);
+            return nodes.stream()
+                    .map(this::listenersOf)
+                    .anyMatch(other -> other.size() > own.size() && other.containsAll(own));
+        }
+
+        /** Returns the names of a node's listeners that have a Kafka port. */
+        private Set<String> listenersOf(int node) {
             ClusterMetadata view = metadata.view();
-            return liveNodes.get().stream().anyMatch(id -> view.kafkaAddress(id).isPresent());
+            var names = new HashSet<>(view.listenersOf(node).keySet());
+            names.removeIf(name -> view.addressesOf(node, name).kafka().isEmpty());
+            view.kafkaAddress(node).ifPresent(ofDefault -> names.add(""));
+            return names;
         }
     }
 }

@@ -42,19 +42,23 @@ final class ConfigResources {
                 (asked.isEmpty() ? supported : asked).stream().distinct().sorted().toList();
         var calls = new ClusterCalls(services, request, 2 * services.options().rpcTimeoutMillis());
         return calls.currentView()
-                .thenCompose(view -> Stages.each(types, type -> resourcesOf(calls, view, type)))
+                .thenCompose(
+                        view -> Stages.each(types, type -> resourcesOf(request, calls, view, type)))
                 .thenApply(lists -> lists.stream().flatMap(List::stream).toList())
                 .thenApply(new ListConfigResourcesResponseData()::setConfigResources);
     }
 
     private CompletionStage<List<ListConfigResourcesResponseData.ConfigResource>> resourcesOf(
-            ClusterCalls calls, ClusterMetadata view, byte type) {
-        return namesOf(calls, view, ConfigResource.Type.forId(type))
+            KafkaRequest request, ClusterCalls calls, ClusterMetadata view, byte type) {
+        return namesOf(request, calls, view, ConfigResource.Type.forId(type))
                 .thenApply(names -> resources(type, names));
     }
 
     private CompletionStage<List<String>> namesOf(
-            ClusterCalls calls, ClusterMetadata view, ConfigResource.Type type) {
+            KafkaRequest request,
+            ClusterCalls calls,
+            ClusterMetadata view,
+            ConfigResource.Type type) {
         return switch (type) {
             case GROUP -> calls.groupConfigs().list(view);
             case TOPIC ->
@@ -62,7 +66,7 @@ final class ConfigResources {
                             KafkaTopics.all(view).stream().map(TopicMetadata::name).toList());
             case BROKER ->
                     CompletableFuture.completedStage(
-                            services.brokers().all(view).stream()
+                            services.brokers(request).all(view).stream()
                                     .map(broker -> broker.idString())
                                     .toList());
             default -> CompletableFuture.completedStage(List.of());

@@ -45,15 +45,18 @@ final class ElectionApi {
         }
         return new ClusterCalls(services, request, data.timeoutMs())
                 .currentView()
-                .thenApply(view -> reply(view, data, isPreferred));
+                .thenApply(view -> reply(request, view, data, isPreferred));
     }
 
     private ElectLeadersResponseData reply(
-            ClusterMetadata view, ElectLeadersRequestData data, boolean isPreferred) {
+            KafkaRequest request,
+            ClusterMetadata view,
+            ElectLeadersRequestData data,
+            boolean isPreferred) {
         // Metadata names another broker if the leader has no Kafka port.
         Set<Integer> available =
                 isPreferred
-                        ? services.brokers().all(view).stream()
+                        ? services.brokers(request).all(view).stream()
                                 .map(Node::id)
                                 .collect(Collectors.toSet())
                         : services.liveNodes().get();

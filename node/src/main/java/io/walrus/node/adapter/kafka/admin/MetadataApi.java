@@ -78,13 +78,13 @@ final class MetadataApi {
         if (data.includeClusterAuthorizedOperations()) {
             reply.setClusterAuthorizedOperations(request.rights().operationsOnCluster());
         }
-        return catchUp(request).thenApply(isCurrent -> withBrokers(reply, isCurrent));
+        return catchUp(request).thenApply(isCurrent -> withBrokers(request, reply, isCurrent));
     }
 
     private DescribeClusterResponseData withBrokers(
-            DescribeClusterResponseData reply, boolean isCurrent) {
+            KafkaRequest request, DescribeClusterResponseData reply, boolean isCurrent) {
         ClusterMetadata view = services.metadata().view();
-        for (Node broker : services.brokers().listing(view, isCurrent).all()) {
+        for (Node broker : services.brokers(request).listing(view, isCurrent).all()) {
             reply.brokers()
                     .add(
                             new DescribeClusterBroker()
@@ -171,7 +171,7 @@ final class MetadataApi {
             Map<String, Errors> missing,
             boolean isCurrent) {
         ClusterMetadata view = services.metadata().view();
-        Brokers.Listing brokers = services.brokers().listing(view, isCurrent);
+        Brokers.Listing brokers = services.brokers(request).listing(view, isCurrent);
         var describer = new Describer(request, view, brokers.leaders(), services.liveNodes().get());
         var reply =
                 new MetadataResponseData()

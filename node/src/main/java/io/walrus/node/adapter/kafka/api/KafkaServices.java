@@ -5,13 +5,13 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.adapter.spi.KafkaOptions;
 import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.observe.ListenerView;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
-import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -52,10 +52,9 @@ public record KafkaServices(
         return Objects.requireNonNull(brokersByListener.get(request.listener()));
     }
 
-    /** Returns the brokers of the first listener. */
-    public Brokers brokers() {
-        return Objects.requireNonNull(
-                brokersByListener.get(Collections.min(brokersByListener.keySet())));
+    /** Prepares a refusal's message for a client; see {@link ListenerView#translate}. */
+    public String translate(KafkaRequest request, String message) {
+        return new ListenerView(metadata.view(), request.listener()).translate(message);
     }
 
     public DataPlane dataPlane() {

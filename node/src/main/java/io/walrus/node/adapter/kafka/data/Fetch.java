@@ -110,7 +110,7 @@ final class Fetch {
     }
 
     private boolean isBehind() {
-        var partitions = new Partitions(services);
+        var partitions = new Partitions(services, request);
         for (FetchTopic topic : data.topics()) {
             String name = nameOf(partitions.view(), topic);
             for (FetchRequestData.FetchPartition wanted : topic.partitions()) {
@@ -205,7 +205,7 @@ final class Fetch {
         CompletionStage<Void> all = CompletableFuture.completedStage(null);
         var round =
                 new PartitionFetch.Round(
-                        new Partitions(services),
+                        new Partitions(services, request),
                         partitionReads,
                         request.rights(),
                         ConsumerCodecs.of(request),
@@ -427,7 +427,7 @@ final class Fetch {
      */
     private void nameLeaders() {
         boolean isSarama = ClientLibrary.of(request) == ClientLibrary.SARAMA;
-        var now = new Partitions(services);
+        var now = new Partitions(services, request);
         for (PartitionFetch fetch : fetches) {
             short error = fetch.result().errorCode();
             if (error == Errors.NOT_LEADER_OR_FOLLOWER.code()

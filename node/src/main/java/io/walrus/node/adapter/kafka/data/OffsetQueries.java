@@ -52,7 +52,7 @@ final class OffsetQueries {
 
     CompletionStage<ListOffsetsResponseData> listOffsets(KafkaRequest request) {
         var reads = new PartitionReads(services, request);
-        return needsCurrentView(request.data(ListOffsetsRequestData.class))
+        return needsCurrentView(request, request.data(ListOffsetsRequestData.class))
                 ? reads.catchUp().thenCompose(isCurrent -> listOffsets(request, reads, isCurrent))
                 : listOffsets(request, reads, false);
     }
@@ -60,8 +60,8 @@ final class OffsetQueries {
     /**
      * The start of a partition is in the metadata, where a DeleteRecords may just have moved it.
      */
-    private boolean needsCurrentView(ListOffsetsRequestData data) {
-        var partitions = new Partitions(services);
+    private boolean needsCurrentView(KafkaRequest request, ListOffsetsRequestData data) {
+        var partitions = new Partitions(services, request);
         for (var topic : data.topics()) {
             for (ListOffsetsPartition wanted : topic.partitions()) {
                 int index = wanted.partitionIndex();
@@ -77,7 +77,7 @@ final class OffsetQueries {
     private CompletionStage<ListOffsetsResponseData> listOffsets(
             KafkaRequest request, PartitionReads reads, boolean isCurrent) {
         var response = new ListOffsetsResponseData();
-        var query = new Query(request, new Partitions(services), reads);
+        var query = new Query(request, new Partitions(services, request), reads);
         CompletionStage<?> all = CompletableFuture.completedStage(null);
         for (var topic : request.data(ListOffsetsRequestData.class).topics()) {
             var topicResponse = new ListOffsetsTopicResponse().setName(topic.name());
@@ -158,13 +158,13 @@ final class OffsetQueries {
 
     CompletionStage<OffsetForLeaderEpochResponseData> epochEnds(KafkaRequest request) {
         var reads = new PartitionReads(services, request);
-        return needsCurrentView(request.data(OffsetForLeaderEpochRequestData.class))
+        return needsCurrentView(request, request.data(OffsetForLeaderEpochRequestData.class))
                 ? reads.catchUp().thenCompose(isCurrent -> epochEnds(request, reads))
                 : epochEnds(request, reads);
     }
 
-    private boolean needsCurrentView(OffsetForLeaderEpochRequestData data) {
-        var partitions = new Partitions(services);
+    private boolean needsCurrentView(KafkaRequest request, OffsetForLeaderEpochRequestData data) {
+        var partitions = new Partitions(services, request);
         for (var topic : data.topics()) {
             for (OffsetForLeaderPartition wanted : topic.partitions()) {
                 int epoch = Math.max(wanted.currentLeaderEpoch(), wanted.leaderEpoch());
@@ -179,7 +179,7 @@ final class OffsetQueries {
     private CompletionStage<OffsetForLeaderEpochResponseData> epochEnds(
             KafkaRequest request, PartitionReads reads) {
         var response = new OffsetForLeaderEpochResponseData();
-        var query = new Query(request, new Partitions(services), reads);
+        var query = new Query(request, new Partitions(services, request), reads);
         CompletionStage<?> all = CompletableFuture.completedStage(null);
         for (var topic : request.data(OffsetForLeaderEpochRequestData.class).topics()) {
             var topicResponse = new OffsetForLeaderTopicResult().setTopic(topic.topic());

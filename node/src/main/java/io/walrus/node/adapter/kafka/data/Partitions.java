@@ -3,6 +3,7 @@ package io.walrus.node.adapter.kafka.data;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.Brokers;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.segment.Refusals;
@@ -20,9 +21,9 @@ final class Partitions {
     private final List<Node> brokers;
     private final int nodeId;
 
-    Partitions(KafkaServices services) {
+    Partitions(KafkaServices services, KafkaRequest request) {
         this.view = services.metadata().view();
-        this.brokers = services.brokers().all(view);
+        this.brokers = services.brokers(request).all(view);
         this.nodeId = services.nodeId();
     }
 

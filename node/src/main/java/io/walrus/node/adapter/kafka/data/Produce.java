@@ -94,7 +94,7 @@ final class Produce {
         this.request = request;
         this.decompression = decompression;
         this.pipelines = pipelines;
-        this.partitions = new Partitions(services);
+        this.partitions = new Partitions(services, request);
     }
 
     CompletionStage<KafkaReply> start() {
@@ -151,7 +151,7 @@ final class Produce {
 
     private void startLate() {
         request.holdsBack().accept(false);
-        partitions = new Partitions(services);
+        partitions = new Partitions(services, request);
         startAppends();
     }
 
@@ -202,7 +202,7 @@ final class Produce {
     private void resume(Unstarted next, ProducedBatch.Measured batch, Reservation granted) {
         request.holdsBack().accept(false);
         try {
-            partitions = new Partitions(services);
+            partitions = new Partitions(services, request);
             TopicMetadata partition = partitionOf(next);
             appends.add(append(partition, batch, granted, next));
         } catch (RuntimeException | Error thrown) {
@@ -317,7 +317,7 @@ final class Produce {
                     errorOf(failed.code(), topic),
                     failed.code() == ErrorCode.UNKNOWN
                             ? "the partition's leader failed or did not answer in time; the batch may have been stored"
-                            : failed.message());
+                            : services.translate(request, failed.message()));
             return CompletableFuture.completedStage(null);
         }
         var stored = (AppendResult.Stored) outcome;
@@ -354,7 +354,7 @@ final class Produce {
 
     /** A leader with lower limits for other nodes may still take the batch from its producer. */
     private Errors errorOf(ErrorCode code, StoredTopic topic) {
-        var now = new Partitions(services);
+        var now = new Partitions(services, request);
         return code == ErrorCode.TOO_LARGE
                         && topic.knownIn(now.view()).filter(now::isLedByOtherBroker).isPresent()
                 ? Errors.NOT_LEADER_OR_FOLLOWER
@@ -412,7 +412,7 @@ final class Produce {
         if (request.version() < VERSION_WITH_LEADERS) {
             return response;
         }
-        var now = new Partitions(services);
+        var now = new Partitions(services, request);
         for (TopicProduceResponse topic : response.responses()) {
             for (PartitionProduceResponse result : topic.partitionResponses()) {
                 KafkaTopics.partition(now.view(), topic.name(), result.index())

@@ -30,7 +30,8 @@ final class ProducerQuery {
     }
 
     CompletionStage<DescribeProducersResponseData> start() {
-        return reads.catchUp().thenCompose(isCurrent -> describe(new Partitions(services)));
+        return reads.catchUp()
+                .thenCompose(isCurrent -> describe(new Partitions(services, request)));
     }
 
     /** Drops repeated partitions, so that a small request cannot ask for a huge reply. */

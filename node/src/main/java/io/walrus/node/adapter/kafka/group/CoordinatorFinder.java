@@ -64,14 +64,19 @@ final class CoordinatorFinder {
             return refuseAll(request);
         }
         return createTopic()
-                .thenCompose(created -> awaitBrokers(groups).thenApply(waited -> created))
+                .thenCompose(created -> awaitBrokers(request, groups).thenApply(waited -> created))
                 .thenApply(
                         created -> {
                             if (created instanceof Reply.Err err) {
-                                return answer(request, key -> unavailable(err.message()));
+                                return answer(
+                                        request,
+                                        key ->
+                                                unavailable(
+                                                        services.translate(
+                                                                request, err.message())));
                             }
                             ClusterMetadata view = services.metadata().view();
-                            List<Node> brokers = services.brokers().all(view);
+                            List<Node> brokers = services.brokers(request).all(view);
                             return answer(
                                     request,
                                     key ->
@@ -84,8 +89,8 @@ final class CoordinatorFinder {
      * A coordinator is not a broker while it is drained but has not handed over, and until the next
      * heartbeat after its drain has ended. A healthy cluster should show no error for that.
      */
-    private CompletionStage<Void> awaitBrokers(List<String> groups) {
-        List<String> awaited = withoutBroker(groups);
+    private CompletionStage<Void> awaitBrokers(KafkaRequest request, List<String> groups) {
+        List<String> awaited = withoutBroker(request, groups);
         return awaited.isEmpty()
                 ? CompletableFuture.completedStage(null)
                 : services.plane()
@@ -93,14 +98,14 @@ final class CoordinatorFinder {
                         .until(
                                 Waiters.Event.LEADER,
                                 awaited,
-                                () -> withoutBroker(groups).isEmpty(),
+                                () -> withoutBroker(request, groups).isEmpty(),
                                 BROKER_MILLIS_MAX);
     }
 
     /** Returns the groups' partitions of the offsets topic whose leader is not a broker. */
-    private List<String> withoutBroker(List<String> groups) {
+    private List<String> withoutBroker(KafkaRequest request, List<String> groups) {
         ClusterMetadata view = services.metadata().view();
-        List<Integer> brokers = services.brokers().all(view).stream().map(Node::id).toList();
+        List<Integer> brokers = services.brokers(request).all(view).stream().map(Node::id).toList();
         return groups.stream()
                 .map(CoordinatorTopic::indexOf)
                 .distinct()
@@ -141,13 +146,15 @@ final class CoordinatorFinder {
             // With this code, the Java producer and librdkafka give up at once and show the
             // message.
             return err.code() == ErrorCode.UNSUPPORTED
-                    ? error(Errors.CLUSTER_AUTHORIZATION_FAILED, err.message())
-                    : unavailable(err.message());
+                    ? error(
+                            Errors.CLUSTER_AUTHORIZATION_FAILED,
+                            services.translate(request, err.message()))
+                    : unavailable(services.translate(request, err.message()));
         }
         ClusterMetadata view = services.metadata().view();
         return CoordinatorTopic.TRANSACTIONS
                 .partition(view, CoordinatorTopic.indexOf(id))
-                .flatMap(partition -> services.brokers().leader(view, partition))
+                .flatMap(partition -> services.brokers(request).leader(view, partition))
                 .map(CoordinatorFinder::at)
                 .orElseGet(
                         () ->
@@ -226,7 +233,7 @@ final class CoordinatorFinder {
                 .orElseGet(
                         () ->
                                 unavailable(
-                                        "node %d is down or has no Kafka port, and the group is moving to another node; try again"
+                                        "node %d is down or has no Kafka port on this listener, so the group must move to another node; try again"
                                                 .formatted(leader)));
     }
 

@@ -59,7 +59,7 @@ final class TransactionQueries {
         for (int i = 0; i < CoordinatorTopic.PARTITIONS; i++) {
             int coordinator = i;
             all =
-                    all.thenCompose(before -> listIfServedHere(coordinator))
+                    all.thenCompose(before -> listIfServedHere(request, coordinator))
                             .thenApply(reports -> latestOfEachId(reports).stream().filter(isWanted))
                             .thenApply(wanted -> wanted.map(TransactionQueries::listed).toList())
                             .thenAccept(response.transactionStates()::addAll);
@@ -72,12 +72,13 @@ final class TransactionQueries {
                                         .setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
     }
 
-    private CompletionStage<List<TransactionReport>> listIfServedHere(int coordinator) {
+    private CompletionStage<List<TransactionReport>> listIfServedHere(
+            KafkaRequest request, int coordinator) {
         ClusterMetadata view = services.metadata().view();
         return view.topic(CoordinatorTopic.TRANSACTIONS.nameOf(coordinator))
                 .map(
                         partition ->
-                                services.brokers()
+                                services.brokers(request)
                                         .leader(view, partition)
                                         .orElseThrow(
                                                 Errors.COORDINATOR_LOAD_IN_PROGRESS::exception))
