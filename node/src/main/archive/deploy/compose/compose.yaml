@@ -39,7 +39,8 @@ x-environment: &environment
   WALRUS_HTTP_PORT: "8180"
   WALRUS_KAFKA_PORT: "9092"
 
-# WALRUS_KAFKA_ADVERTISE is set for Kafka clients on the host. For clients in other containers, use walrus1:9092 and so on.
+# Other containers use the default listener, such as walrus1:8080 and walrus1:9092. The published ports lead to the
+# listener "outside", which advertises them. Its anonymous clients lose their rights once you turn on tokens.
 services:
   walrus1:
     <<: *node
@@ -48,8 +49,12 @@ services:
       WALRUS_NODE_ID: "1"
       WALRUS_RAFT_ADVERTISE_HOST: walrus1
       WALRUS_CLIENT_ADVERTISE: walrus1:8080
-      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:19092
-    ports: ["127.0.0.1:8080:8080", "127.0.0.1:19092:9092", "127.0.0.1:8180:8180"]
+      WALRUS_KAFKA_ADVERTISE: walrus1:9092
+      WALRUS_LISTENERS: >-
+        outside logins=anonymous+token+password+scram+oidc
+        client-port=8090 client-advertise=127.0.0.1:8080
+        kafka-port=9094 kafka-advertise=127.0.0.1:19092
+    ports: ["127.0.0.1:8080:8090", "127.0.0.1:19092:9094", "127.0.0.1:8180:8180"]
     volumes: ["data1:/data"]
 
   walrus2:
@@ -59,8 +64,12 @@ services:
       WALRUS_NODE_ID: "2"
       WALRUS_RAFT_ADVERTISE_HOST: walrus2
       WALRUS_CLIENT_ADVERTISE: walrus2:8080
-      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:19093
-    ports: ["127.0.0.1:8081:8080", "127.0.0.1:19093:9092", "127.0.0.1:8181:8180"]
+      WALRUS_KAFKA_ADVERTISE: walrus2:9092
+      WALRUS_LISTENERS: >-
+        outside logins=anonymous+token+password+scram+oidc
+        client-port=8090 client-advertise=127.0.0.1:8081
+        kafka-port=9094 kafka-advertise=127.0.0.1:19093
+    ports: ["127.0.0.1:8081:8090", "127.0.0.1:19093:9094", "127.0.0.1:8181:8180"]
     volumes: ["data2:/data"]
 
   walrus3:
@@ -70,8 +79,12 @@ services:
       WALRUS_NODE_ID: "3"
       WALRUS_RAFT_ADVERTISE_HOST: walrus3
       WALRUS_CLIENT_ADVERTISE: walrus3:8080
-      WALRUS_KAFKA_ADVERTISE: 127.0.0.1:19094
-    ports: ["127.0.0.1:8082:8080", "127.0.0.1:19094:9092", "127.0.0.1:8182:8180"]
+      WALRUS_KAFKA_ADVERTISE: walrus3:9092
+      WALRUS_LISTENERS: >-
+        outside logins=anonymous+token+password+scram+oidc
+        client-port=8090 client-advertise=127.0.0.1:8082
+        kafka-port=9094 kafka-advertise=127.0.0.1:19094
+    ports: ["127.0.0.1:8082:8090", "127.0.0.1:19094:9094", "127.0.0.1:8182:8180"]
     volumes: ["data3:/data"]
 
 volumes:

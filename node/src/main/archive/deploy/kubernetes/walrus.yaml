@@ -5,6 +5,7 @@
 #   kubectl exec walrus-0 -- walrus cluster health
 #
 # The nodes use neither tokens nor TLS, so every pod that can reach them can read, write and delete data.
+# Clients outside Kubernetes must log in, so they are refused until you have tokens or users.
 # To turn on tokens, which also lets the console show entries, run:
 #
 #   kubectl create secret generic walrus-tokens --from-file=tokens.json
@@ -39,6 +40,50 @@ spec:
     - {name: client, port: 8080}
     - {name: kafka, port: 9092}
     - {name: console, port: 8180}
+---
+# Clients outside Kubernetes must reach each node, so every pod needs one of these services. Its ports are 30000 and
+# 30040 plus the node's id, on the pod's machine. The policy Local preserves a client's IP address for ACLs.
+apiVersion: v1
+kind: Service
+metadata:
+  name: walrus-0-outside
+  labels: {app.kubernetes.io/name: walrus}
+spec:
+  type: NodePort
+  externalTrafficPolicy: Local
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: walrus-0}
+  ports:
+    - {name: client, port: 8090, nodePort: 30001}
+    - {name: kafka, port: 9094, nodePort: 30041}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: walrus-1-outside
+  labels: {app.kubernetes.io/name: walrus}
+spec:
+  type: NodePort
+  externalTrafficPolicy: Local
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: walrus-1}
+  ports:
+    - {name: client, port: 8090, nodePort: 30002}
+    - {name: kafka, port: 9094, nodePort: 30042}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: walrus-2-outside
+  labels: {app.kubernetes.io/name: walrus}
+spec:
+  type: NodePort
+  externalTrafficPolicy: Local
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: walrus-2}
+  ports:
+    - {name: client, port: 8090, nodePort: 30003}
+    - {name: kafka, port: 9094, nodePort: 30043}
 ---
 # A segment has three replicas and needs two of them, however many nodes the cluster has.
 apiVersion: policy/v1
@@ -99,12 +144,20 @@ spec:
           command:
             - sh
             - -c
-            - WALRUS_NODE_ID=`expr "${POD_NAME##*-}" + 1` exec walrus node
+            - |
+              export WALRUS_NODE_ID=`expr "${POD_NAME##*-}" + 1`
+              export WALRUS_LISTENERS="outside \
+                client-port=8090 client-advertise=$OUTSIDE_HOST:`expr 30000 + $WALRUS_NODE_ID` \
+                kafka-port=9094 kafka-advertise=$OUTSIDE_HOST:`expr 30040 + $WALRUS_NODE_ID`"
+              exec walrus node
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            # The address at which clients outside Kubernetes reach this pod's machine.
+            - name: OUTSIDE_HOST
+              valueFrom: {fieldRef: {fieldPath: status.hostIP}}
             # Change cluster.local if your cluster has another domain. A name without it would first be sent to the
             # upstream DNS server, and would not resolve if that server does not answer.
             - name: DOMAIN
@@ -135,6 +188,8 @@ spec:
             - {name: raft, containerPort: 6000}
             - {name: kafka, containerPort: 9092}
             - {name: http, containerPort: 8180}
+            - {name: outside-client, containerPort: 8090}
+            - {name: outside-kafka, containerPort: 9094}
           # The HTTP port opens when the log has been recovered, which may take up to 30 minutes. This probe does not
           # use /health/ready, because restarting a node that waits for a majority does not help.
           startupProbe:
