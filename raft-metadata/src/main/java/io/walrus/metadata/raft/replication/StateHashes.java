@@ -1,5 +1,6 @@
 package io.walrus.metadata.raft.replication;
 
+import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.raft.transport.PortMessages;
@@ -24,13 +25,20 @@ public final class StateHashes {
 
     private static final long COMMANDS_PER_TOPIC = 8;
 
+    /** A user, an ACL or a quota is much smaller than a topic with its segments. */
+    private static final long COMMANDS_PER_POLICY_ITEM = 2;
+
     private final MetadataCodec codec = new MetadataCodec();
     private final TreeMap<Long, Long> hashes = new TreeMap<>();
 
     /** Whether the hash of that state is one of those to remember. */
     static boolean isDue(ClusterMetadata state) {
+        AccessPolicy policy = state.access();
+        int items = policy.users().size() + policy.acls().size() + policy.quotas().size();
+        long periodMin =
+                COMMANDS_PER_TOPIC * state.topics().size() + COMMANDS_PER_POLICY_ITEM * items;
         long period = EVERY;
-        while (period < COMMANDS_PER_TOPIC * state.topics().size()) {
+        while (period < periodMin) {
             period *= 2;
         }
         return state.version() % period == 0;
