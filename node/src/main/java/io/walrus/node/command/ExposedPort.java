@@ -10,17 +10,33 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Warns of a port that other machines reach without tokens or TLS. */
 final class ExposedPort {
 
     private ExposedPort() {}
 
-    /** One line for each port that is exposed. */
+    /** Returns one line for each exposed port of a node whose cluster's policy is unknown. */
     static List<String> warnings(NodeOptions options) {
+        List<String> anyway = listenerWarnings(options, true);
+        Stream<String> ofListeners =
+                listenerWarnings(options, false).stream()
+                        .map(
+                                line ->
+                                        anyway.contains(line)
+                                                ? line
+                                                : line
+                                                        + " (this assumes that the cluster does not enforce logins)");
+        return Stream.concat(ofListeners, raftWarning(options).stream()).toList();
+    }
+
+    /** Returns one line for each exposed client port or Kafka port. */
+    static List<String> listenerWarnings(NodeOptions options, boolean clusterEnforcesLogins) {
         var lines = new ArrayList<String>();
         for (ListenerOptions listener : ConfiguredListeners.of(options)) {
-            Optional<String> risk = riskOf(listener, SecurityFiles.requiresLogin(options));
+            Optional<String> risk =
+                    riskOf(listener, clusterEnforcesLogins || SecurityFiles.requiresLogin(options));
             for (ListenerOptions.Port port : listener.ports()) {
                 if (risk.isPresent() && !isLoopback(port.host())) {
                     lines.add(
@@ -29,7 +45,6 @@ final class ExposedPort {
                 }
             }
         }
-        raftWarning(options).ifPresent(lines::add);
         return lines;
     }
 
@@ -51,10 +66,10 @@ final class ExposedPort {
     }
 
     /** Returns nothing if logins and TLS protect the listener. */
-    private static Optional<String> riskOf(ListenerOptions listener, boolean hasTokens) {
+    private static Optional<String> riskOf(ListenerOptions listener, boolean enforcesLogins) {
         boolean hasTls = listener.tls().isOn();
         String forTls = (listener.isDefault() ? "--" : "") + "tls-cert to enable TLS";
-        if (hasTokens
+        if (enforcesLogins
                 || !(listener.isDefault() || listener.logins().contains(LoginMethod.ANONYMOUS))) {
             return hasTls
                     ? Optional.empty()

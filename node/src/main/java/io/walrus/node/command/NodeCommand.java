@@ -175,7 +175,7 @@ class NodeCommand implements Callable<Integer> {
             creating.join().close().await();
             return FAILED;
         }
-        ExposedPort.warnings(options).forEach(this::report);
+        ExposedPort.raftWarning(options).ifPresent(this::report);
         return serve(creating.join(), options, warmUpMax, pollMax, startedNanos);
     }
 
@@ -206,6 +206,8 @@ class NodeCommand implements Callable<Integer> {
         Runtime.getRuntime()
                 .addShutdownHook(
                         new Thread(() -> stop(vertx, node, warming, stopped), "walrus-stop"));
+        ExposedPort.listenerWarnings(options, node.view().access().isEnforced())
+                .forEach(this::report);
         out.print(StartMessage.of(node, Duration.ofNanos(System.nanoTime() - startedNanos)));
         out.flush();
         warming.start();

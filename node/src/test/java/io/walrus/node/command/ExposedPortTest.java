@@ -59,6 +59,19 @@ class ExposedPortTest {
     }
 
     @Test
+    void enforcedLoginsProtectAPortLikeTokens() {
+        NodeOptions encrypted = open(ExposedPortTest::withTls);
+
+        assertThat(ExposedPort.listenerWarnings(encrypted, true)).isEmpty();
+        assertThat(ExposedPort.listenerWarnings(open(draft -> {}), true))
+                .singleElement()
+                .asString()
+                .contains("unencrypted")
+                .doesNotContain("anyone");
+        assertThat(warning("client", encrypted).orElseThrow()).contains("this assumes");
+    }
+
+    @Test
     void openKafkaPortIsReportedToo() {
         assertThat(warning("Kafka", open(draft -> {}))).isEmpty();
         assertThat(warning("Kafka", open(draft -> draft.kafkaPort = 9092)))
