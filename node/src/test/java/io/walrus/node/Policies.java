@@ -6,6 +6,7 @@ import io.walrus.internal.PasswordToken;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.ChangeAccess;
+import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.node.security.access.ScramVerifier;
 import java.time.Duration;
@@ -30,6 +31,10 @@ public final class Policies {
                 .pollDelay(Duration.ZERO)
                 .until(() -> node.metadata().catchUp().toCompletableFuture().get());
         return node.metadata().view().access();
+    }
+
+    public static MetadataService metadataOf(WalrusNode node) {
+        return node.metadata();
     }
 
     public static void add(WalrusNode node, Acl... acls) {

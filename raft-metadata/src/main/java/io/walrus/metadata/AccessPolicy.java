@@ -7,6 +7,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.pcollections.PSortedMap;
 import org.pcollections.PSortedSet;
 import org.pcollections.TreePMap;
@@ -38,6 +40,9 @@ public record AccessPolicy(
 
     /** The bytes per second that a user may read through each node. */
     public static final String CONSUME_RATE = "consumer_byte_rate";
+
+    private static final Pattern LOOPBACK =
+            Pattern.compile("(?i)(localhost|127(\\.\\d+){3}|\\[[0:]+1]):\\d+");
 
     /** The policy of a new cluster. */
     public static final AccessPolicy NONE =
@@ -88,6 +93,14 @@ public record AccessPolicy(
         return values.isEmpty()
                 ? ClusterMetadata.without(byUser, user)
                 : ClusterMetadata.with(byUser, user, Map.copyOf(values));
+    }
+
+    /**
+     * Returns whether verifiers need TLS between these Raft addresses, because one is not a
+     * loopback address.
+     */
+    public static boolean needsTlsBetween(Stream<String> raftAddresses) {
+        return !raftAddresses.allMatch(LOOPBACK.asMatchPredicate());
     }
 
     /** Omits the verifiers. */

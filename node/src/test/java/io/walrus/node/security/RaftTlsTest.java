@@ -9,7 +9,9 @@ import ch.qos.logback.core.AppenderBase;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.dns.AddressResolverOptions;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.walrus.client.EntryBatch;
@@ -20,6 +22,7 @@ import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.node.CliResult;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.NodeOptions;
+import io.walrus.node.Policies;
 import io.walrus.node.RecordingProxy;
 import io.walrus.node.WalrusNode;
 import java.io.IOException;
@@ -49,12 +52,18 @@ import org.slf4j.LoggerFactory;
 final class RaftTlsTest {
     @TempDir private Path dir;
 
-    private final Vertx vertx = Vertx.vertx();
+    private final Vertx vertx =
+            Vertx.vertx(
+                    new VertxOptions()
+                            .setAddressResolverOptions(
+                                    new AddressResolverOptions()
+                                            .setHostsValue(
+                                                    Buffer.buffer(
+                                                            "127.0.0.1 localhost elsewhere.test"))));
     private final Map<Integer, WalrusNode> nodes = new TreeMap<>();
     private final Map<Integer, RecordingProxy> proxies = new TreeMap<>();
     private final Map<Integer, Integer> clientPorts = new TreeMap<>();
-    private final Logger transportLog =
-            (Logger) LoggerFactory.getLogger("io.walrus.metadata.raft.transport");
+    private final Logger raftLog = (Logger) LoggerFactory.getLogger("io.walrus.metadata.raft");
     private final List<String> warnings = new CopyOnWriteArrayList<>();
     private final AppenderBase<ILoggingEvent> appender =
             new AppenderBase<>() {
@@ -70,14 +79,14 @@ final class RaftTlsTest {
         pem = new PemFiles(dir);
         pem.selfSigned("node");
         appender.start();
-        transportLog.setLevel(Level.WARN);
-        transportLog.addAppender(appender);
+        raftLog.setLevel(Level.WARN);
+        raftLog.addAppender(appender);
     }
 
     @AfterEach
     void close() {
-        transportLog.detachAppender(appender);
-        transportLog.setLevel(null);
+        raftLog.detachAppender(appender);
+        raftLog.setLevel(null);
         nodes.values().forEach(node -> NodeFixture.await(NodeFixture.stopAtOnce(node)));
         NodeFixture.await(vertx.close());
     }
@@ -191,6 +200,28 @@ final class RaftTlsTest {
         awaitWarning("Raft traffic to " + unnamed + " is not encrypted");
         assertThat(String.join("\n", warnings)).contains("matching localhost");
         awaitEncryption(1, Map.of(2, true, 4, false));
+    }
+
+    @Test
+    @Tag("slow")
+    void newNodeReceivesVerifiersOnlyOverTls() {
+        Consumer<NodeOptions.Draft> secret = draft -> draft.clusterSecret = "secret";
+        Consumer<NodeOptions.Draft> remote =
+                secret.andThen(
+                        draft -> draft.raftAdvertiseHost = "elsewhere.test:" + proxy(2).port());
+        WalrusNode first = NodeFixture.await(launch(1, "optional", "node", secret));
+        Policies.createUser(first, "ada", "password");
+
+        launch(2, "off", "node", remote);
+        awaitWarning("the metadata contains password verifiers");
+        assertThat(first.view().nodes()).containsOnlyKeys(1);
+
+        WalrusNode second = NodeFixture.await(launch(2, "optional", "node", remote));
+        assertThat(Policies.caughtUp(second).users()).containsKey("ada");
+        assertThat(takeTraffic()).doesNotContain("SCRAM-SHA-256");
+
+        // The quorum now depends on this member, so it may return without TLS.
+        NodeFixture.await(launch(2, "off", "node", remote));
     }
 
     @Test

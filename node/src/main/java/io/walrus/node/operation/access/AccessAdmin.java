@@ -103,6 +103,8 @@ public final class AccessAdmin {
     }
 
     private ChangeAccess forCluster(AccessGate gate, ChangeAccess change) {
+        // A node that was behind may only now have learned that the caller lost its rights.
+        authorize(gate, change);
         ClusterMetadata view = metadata.view();
         if (view.featureLevel() < change.featureLevel()) {
             throw new RefusedException(

@@ -22,11 +22,6 @@ public final class IpAddresses {
         return parse(host).isPresent();
     }
 
-    static boolean isLoopback(String host) {
-        return host.equalsIgnoreCase("localhost")
-                || parse(host).filter(InetAddress::isLoopbackAddress).isPresent();
-    }
-
     @SuppressWarnings("AddressSelection") // A literal has only one address.
     private static Optional<InetAddress> parse(String host) {
         if (!host.contains(":") && !V4.matcher(host).matches()) {

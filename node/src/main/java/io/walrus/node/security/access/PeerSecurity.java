@@ -1,6 +1,6 @@
 package io.walrus.node.security.access;
 
-import io.walrus.text.HostPort;
+import io.walrus.metadata.AccessPolicy;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,9 +25,7 @@ public record PeerSecurity(boolean hasSecret, List<Integer> exposedNodes) {
      */
     public static List<Integer> exposed(
             int self, Map<Integer, String> addresses, Predicate<Integer> usesTls) {
-        return addresses.values().stream()
-                        .map(address -> HostPort.parseWithPort(address).host())
-                        .allMatch(IpAddresses::isLoopback)
+        return !AccessPolicy.needsTlsBetween(addresses.values().stream())
                 ? List.of()
                 : addresses.keySet().stream()
                         .filter(id -> id != self && !usesTls.test(id))

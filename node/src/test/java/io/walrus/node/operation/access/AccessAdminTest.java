@@ -18,17 +18,27 @@ import io.walrus.node.NodeFixture;
 import io.walrus.node.Policies;
 import io.walrus.node.RawClient;
 import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.Origin;
 import io.walrus.node.security.access.PeerSecurity;
 import io.walrus.node.security.access.ScramVerifier;
 import io.walrus.node.security.access.ScramVerifier.Mechanism;
 import io.walrus.node.security.access.Tokens;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class AccessAdminTest {
@@ -96,6 +106,52 @@ class AccessAdminTest {
                             .doesNotContain("hunter2");
                 }
             }
+        }
+    }
+
+    @Test
+    void nodeThatWasBehindRefusesAFormerAdministrator(@TempDir Path dir) {
+        try (NodeFixture node = NodeFixture.start(dir)) {
+            Policies.add(
+                    node.node(),
+                    Acl.allow("ada", Operation.ALL, Resource.CLUSTER, Acl.CLUSTER_NAME));
+            var known = new AtomicReference<>(AccessPolicy.NONE);
+            AccessGate anonymous =
+                    new AccessControl(Tokens::open, known::get).newGate(Origin.of(""));
+            Executor afterCatchingUp =
+                    task -> {
+                        known.set(node.node().view().access());
+                        task.run();
+                    };
+            var admin =
+                    new AccessAdmin(
+                            Policies.metadataOf(node.node()), AccessGate::control, afterCatchingUp);
+            ChangeAccess change = ChangeAccess.ofAcls(List.of(GRANT), List.of());
+
+            assertThatThrownBy(() -> admin.change(anonymous, change).toCompletableFuture().join())
+                    .hasMessageContaining("not allowed");
+        }
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void onlyTheOwnerCanReadStoredVerifiers(@TempDir Path dir) throws IOException {
+        NodeFixture.start(dir).close();
+        List<Path> holders;
+        try (Stream<Path> paths = Files.walk(dir)) {
+            Path vote = paths.filter(path -> path.endsWith("vote")).findAny().orElseThrow();
+            holders = List.of(vote.resolveSibling("log"), vote.resolveSibling("snapshots"));
+        }
+        for (Path holder : holders) {
+            assertThat(Files.getPosixFilePermissions(holder)).hasSize(3);
+            // Earlier releases used the default permissions.
+            Files.setPosixFilePermissions(holder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        }
+
+        NodeFixture.start(dir).close();
+
+        for (Path holder : holders) {
+            assertThat(Files.getPosixFilePermissions(holder)).hasSize(3);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.walrus.metadata.raft.membership;
 
 import com.alipay.sofa.jraft.Status;
+import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
@@ -22,6 +23,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * How the leader lets nodes in. A join is a question that the node repeats; each time the leader
@@ -114,6 +116,11 @@ public final class MemberAdmission {
         }
         Optional<NodeMetadata> before = view.node(node.id());
         boolean replaces = before.isPresent() && !before.get().storeId().equals(node.storeId());
+        Optional<String> risk =
+                before.isEmpty() || replaces ? riskToVerifiers(view, node) : Optional.empty();
+        if (risk.isPresent()) {
+            return waiting(risk.get());
+        }
         if (replaces) {
             return replace(before.get(), node);
         }
@@ -159,6 +166,28 @@ public final class MemberAdmission {
                                 PortMessages.JoinReply.REFUSED,
                                 "the cluster uses feature level %d, but this node's release supports only %d: start it with the same release as the other nodes"
                                         .formatted(features.level(), level)));
+    }
+
+    /**
+     * Returns why a new store must not receive the metadata yet. Existing members are exempt,
+     * because the cluster may need them for its quorum.
+     */
+    private Optional<String> riskToVerifiers(ClusterMetadata view, NodeMetadata node) {
+        Stream<String> addresses =
+                Stream.concat(Stream.of(node), view.nodes().values().stream())
+                        .map(NodeMetadata::raftAddress);
+        if (node.raftName().equals(raftNode.name()) || !AccessPolicy.needsTlsBetween(addresses)) {
+            return Optional.empty();
+        }
+        if (!leader.leads()) {
+            // The view may lack the users until the log has been replayed.
+            return Optional.of("the leader is taking over");
+        }
+        return view.access().users().isEmpty() || port.isEncrypted(node.raftAddress())
+                ? Optional.empty()
+                : Optional.of(
+                        "the metadata contains password verifiers, and the leader has no TLS connection to %s; check that address, and start all nodes with --tls-cert, --tls-key and --raft-tls required"
+                                .formatted(node.raftAddress()));
     }
 
     /** The address of a member that is silent may have been given to another machine. */

@@ -44,7 +44,7 @@ final class DirectoryReplacement {
     Path commit(MemberDirectory.Content content) throws IOException {
         Path scratch = directory.resolve(SCRATCH);
         delete(scratch);
-        Files.createDirectory(scratch);
+        PrivateDirectory.create(scratch);
         content.writeTo(scratch);
         int number = 1;
         while (Files.exists(setAside(Integer.toString(number)))) {
@@ -104,10 +104,10 @@ final class DirectoryReplacement {
                         .toList();
         for (Path source : sources) {
             Path target = directory.resolve(committed.relativize(source));
-            if (Files.isDirectory(source)) {
-                Files.createDirectories(target);
-            } else {
+            if (!Files.isDirectory(source)) {
                 Files.copy(source, target, StandardCopyOption.REPLACE_EXISTING);
+            } else if (!source.equals(committed)) {
+                PrivateDirectory.create(target);
             }
         }
         for (Path source : sources) {

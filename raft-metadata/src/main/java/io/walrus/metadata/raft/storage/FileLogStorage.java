@@ -93,7 +93,7 @@ public final class FileLogStorage implements LogStorage {
     public void check() {
         synchronized (lock) {
             try {
-                Files.createDirectories(directory);
+                PrivateDirectory.create(directory);
                 openFiles();
             } catch (IOException e) {
                 throw new MetadataStartException("cannot open the Raft log: " + e.getMessage(), e);
@@ -109,7 +109,7 @@ public final class FileLogStorage implements LogStorage {
         synchronized (lock) {
             codec = options.getLogEntryCodecFactory();
             try {
-                Files.createDirectories(directory);
+                PrivateDirectory.create(directory);
                 openFiles();
                 loadConfigurations(options.getConfigurationManager());
                 storedIndex = nextIndex() - 1;

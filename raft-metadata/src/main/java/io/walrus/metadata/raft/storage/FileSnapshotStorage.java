@@ -45,7 +45,7 @@ public final class FileSnapshotStorage extends LocalSnapshotStorage {
     /** Makes sure of the directory: throws what is wrong with it. Blocking. */
     public void check() {
         try {
-            Files.createDirectories(snapshots);
+            PrivateDirectory.create(snapshots);
         } catch (IOException e) {
             throw new MetadataStartException(
                     "cannot open the Raft snapshots: " + e.getMessage(), e);

@@ -127,6 +127,11 @@ public final class MemberPort {
         return !closed && link(policy.addressOf(raftName)).isUsable(callee);
     }
 
+    /** Returns whether an encrypted connection to that address is open, and connects if none is. */
+    public boolean isEncrypted(String address) {
+        return isUsable(address) && link(address).isEncrypted();
+    }
+
     /**
      * Sends a request to whoever is at that address, {@code host:port}; the answer, or a {@link
      * PortException}.

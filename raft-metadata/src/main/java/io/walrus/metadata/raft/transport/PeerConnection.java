@@ -192,6 +192,12 @@ public final class PeerConnection {
         }
     }
 
+    boolean isEncrypted() {
+        synchronized (lock) {
+            return state == State.OPEN && attempt.socket.isSsl();
+        }
+    }
+
     /** Breaks the connection if it is not encrypted, so that TLS is tried again. */
     void resetIfPlain() {
         Attempt plain;
