@@ -65,6 +65,8 @@ final class SharedNode implements Closeable {
                                 "--tokens",
                                 tokens.toString()),
                         Map.of(
+                                "WALRUS_CLUSTER_SECRET",
+                                UUID.randomUUID().toString(),
                                 "WALRUS_WARM_UP",
                                 "0",
                                 "XDG_CACHE_HOME",
