@@ -62,7 +62,7 @@ abstract class PolicyCommand extends ServerCommand {
             root().writeLine(table.text());
             if (!isEnforced) {
                 root().note(
-                                "warning: only a node with a tokens file requires a login; see 'walrus acl enforce'");
+                                "warning: only a node with a tokens file, OIDC or certificate logins requires a login; see 'walrus acl enforce'");
             }
         }
     }

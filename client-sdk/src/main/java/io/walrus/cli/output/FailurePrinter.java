@@ -84,6 +84,12 @@ public final class FailurePrinter
     private static String unmatched(
             CommandLine command, CommandLine.UnmatchedArgumentException unmatched) {
         List<String> words = unmatched.getUnmatched();
+        for (String word : words) {
+            // Picocli's message would repeat the password.
+            if (word.matches("(?s)--[a-z-]*password(=.*)?")) {
+                return "Unknown option: '" + word.split("=", 2)[0] + "'";
+            }
+        }
         if (words.stream().anyMatch(word -> word.startsWith("-"))) {
             return unmatched.getMessage();
         }

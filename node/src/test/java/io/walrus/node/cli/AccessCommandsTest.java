@@ -82,6 +82,8 @@ class AccessCommandsTest {
                     Map.ofEntries(
                             entry("user create shop --generate", "already exists"),
                             entry("user create x hunter2", "only the user's name"),
+                            entry("user create x --password=hunter2", "'--password'"),
+                            entry("user list --login-password hunter2", "'--login-password'"),
                             entry("user create a:b --generate", "no colon"),
                             entry("user create ANONYMOUS --generate", "reserved"),
                             entry("user create reader --generate", "tokens file"),
@@ -105,7 +107,7 @@ class AccessCommandsTest {
                             entry("quota remove --default", "is not set"));
             for (Map.Entry<String, String> mistake : messages.entrySet()) {
                 CliResult result = root(mistake.getKey());
-                assertThat(result.err()).contains(mistake.getValue());
+                assertThat(result.err()).contains(mistake.getValue()).doesNotContain("hunter2");
                 assertThat(result.exitCode()).isNotZero();
             }
             assertThat(root("acl add --user shpo --consumer --topic t --dry-run").succeeded().err())

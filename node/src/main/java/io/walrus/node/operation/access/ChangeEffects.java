@@ -102,11 +102,11 @@ final class ChangeEffects {
             return Optional.of(
                     "this lets anonymous clients use every resource that no ACL matches, through any node without a tokens file");
         }
-        if (tokens.wantsToken()) {
+        if (tokens.requiresLogin()) {
             return change.equals(ChangeAccess.ofQuotas(change.quotas()))
                     ? Optional.empty()
                     : Optional.of(
-                            "only the nodes with a tokens file require a login; 'walrus acl enforce' makes all of them require one");
+                            "only the nodes with a tokens file, OIDC or certificate logins require a login; 'walrus acl enforce' makes all of them require one");
         }
         return Optional.of(
                 "the cluster does not enforce logins, so anonymous clients can use every resource that no ACL matches; 'walrus acl enforce' changes that");
