@@ -13,9 +13,11 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.client.ClientMetrics;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.internal.PasswordToken;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
+import io.walrus.node.AuditLines;
 import io.walrus.node.CliResult;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.Policies;
@@ -91,6 +93,28 @@ final class LoginsTest {
                 assertThat(client.receive()).startsWith("ERR UNAUTHORIZED");
                 assertThat(List.of(client.receive(), client.receive())).containsOnly("OK");
             }
+        }
+    }
+
+    @Test
+    void refusedLoginsAreAuditedWithoutSecrets(@TempDir Path dir) {
+        String expired = provider.token("alice", -1);
+        try (var audit = new AuditLines();
+                NodeFixture own = nodeOf(dir, provider);
+                RawClient client = own.connect()) {
+            Policies.createUser(own.node(), "carol", "pencil");
+            client.ask("AUTH " + new PasswordToken("carol", "hunter2").text());
+            client.ask("AUTH " + new PasswordToken("hunter2", "carol").text());
+            client.ask("AUTH " + expired);
+
+            await().untilAsserted(
+                            () ->
+                                    assertThat(String.join("\n", audit.lines()))
+                                            .contains(
+                                                    "1 carol: log in with PASSWORD",
+                                                    "1 : log in with PASSWORD",
+                                                    "1 : log in with OIDC"));
+            assertThat(audit.text()).doesNotContain("hunter2", expired);
         }
     }
 
