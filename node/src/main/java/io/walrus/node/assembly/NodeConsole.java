@@ -24,6 +24,8 @@ import io.walrus.node.observe.status.ReaderLags;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.plane.DataPlane;
+import io.walrus.node.security.ConfiguredListeners;
+import io.walrus.node.security.access.RequestLogins;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.task.MemoryBudget;
@@ -142,7 +144,8 @@ public final class NodeConsole {
                         new HttpReports(status, metrics, events, lags(), System::currentTimeMillis),
                         source,
                         () -> Optional.ofNullable(wiring.localTransport()),
-                        wiring.access(),
+                        new RequestLogins(
+                                wiring.access(), ConfiguredListeners.of(options).get(0).logins()),
                         status.httpConnections(),
                         new MemoryBudget(PartOptions.memoryBytes(options) / 16));
         return deployer.deploy(verticle, ThreadingModel.EVENT_LOOP)

@@ -196,7 +196,7 @@ final class TeamRightsTest {
     }
 
     @Test
-    void startingNodeAnswersOnlyProbes() throws IOException {
+    void startingNodeWithoutAPolicyCanBeMonitored() throws IOException {
         Vertx vertx = Vertx.vertx();
         try (var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             WalrusNode joining =
@@ -216,7 +216,9 @@ final class TeamRightsTest {
 
             assertThat(get(joining, "/health/live", "").statusCode()).isEqualTo(200);
             assertThat(get(joining, "/health/ready", "").body()).contains("\"ready\":false");
-            assertThat(get(joining, "/api/v1/topics", "").statusCode()).isEqualTo(503);
+            for (String path : List.of("/metrics", "/api/v1/node", "/api/v1/topics")) {
+                assertThat(get(joining, path, "").statusCode()).as(path).isEqualTo(200);
+            }
             NodeFixture.await(joining.stop());
         } finally {
             NodeFixture.await(vertx.close());

@@ -9,7 +9,7 @@ import io.walrus.client.CommandTransport;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.status.ConnectionCounts;
-import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.RequestLogins;
 import io.walrus.node.task.MemoryBudget;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +35,7 @@ public final class ConsoleVerticle extends VerticleBase {
     private final HttpReports reports;
     private final ClusterQuery.Source source;
     private final Supplier<Optional<? extends CommandTransport>> transports;
-    private final AccessControl rules;
+    private final RequestLogins logins;
     private final ConnectionCounts counts;
     private final MemoryBudget unsent;
     private HttpServer server;
@@ -43,7 +43,7 @@ public final class ConsoleVerticle extends VerticleBase {
     /**
      * @param tls how the port is secured; null: plain HTTP
      * @param transports opens an in-process connection for an action, once the node has started
-     * @param rules returns the tokens that are in force
+     * @param logins checks the credentials of requests
      * @param counts counts the connections
      * @param unsent limits the answers that clients have not read yet
      */
@@ -53,11 +53,11 @@ public final class ConsoleVerticle extends VerticleBase {
             HttpReports reports,
             ClusterQuery.Source source,
             Supplier<Optional<? extends CommandTransport>> transports,
-            AccessControl rules,
+            RequestLogins logins,
             ConnectionCounts counts,
             MemoryBudget unsent) {
         this.unsent = unsent;
-        this.rules = rules;
+        this.logins = logins;
         this.counts = counts;
         this.options = options;
         this.tls = tls;
@@ -81,7 +81,7 @@ public final class ConsoleVerticle extends VerticleBase {
                         new ActionApi(vertx, options, reports, transports),
                         live,
                         new Page(),
-                        rules);
+                        logins);
         vertx.setPeriodic(
                 SAMPLE_MILLIS,
                 tick -> {

@@ -11,6 +11,7 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * One answer, with the headers that all of them have. Event loop, or where its future completes.
@@ -24,6 +25,7 @@ final class HttpAnswer {
 
     private final HttpServerRequest request;
     private final MemoryBudget unsent;
+    private volatile BooleanSupplier isStillAllowed = () -> true;
 
     /**
      * @param unsent is charged for the body until the operating system has taken it
@@ -40,6 +42,11 @@ final class HttpAnswer {
                         "Content-Security-Policy",
                         "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action"
                                 + " 'none'; frame-ancestors 'none'");
+    }
+
+    /** Replaces a successful answer with 503 unless the condition holds when it is sent. */
+    void sendOnlyIf(BooleanSupplier condition) {
+        isStillAllowed = condition;
     }
 
     void json(int status, String text) {
@@ -75,6 +82,11 @@ final class HttpAnswer {
     void send(String type, Buffer body) {
         HttpServerResponse response = request.response();
         if (response.ended() || response.closed()) {
+            return;
+        }
+        if (response.getStatusCode() == 200 && !isStillAllowed.getAsBoolean()) {
+            response.putHeader("Retry-After", "1");
+            problem(503, "the access rules changed during this request; try again");
             return;
         }
         int bytes = body.length();

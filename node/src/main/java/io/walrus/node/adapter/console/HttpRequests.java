@@ -7,8 +7,9 @@ import io.vertx.core.http.HttpServerRequest;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.status.NodeHealth;
-import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.Login;
+import io.walrus.node.security.access.LoginMethod;
 import io.walrus.node.security.access.Need;
 import io.walrus.node.security.access.RequestLogins;
 import io.walrus.node.task.Failures;
@@ -52,7 +53,7 @@ final class HttpRequests {
             ActionApi actions,
             LiveFeed live,
             Page page,
-            AccessControl rules) {
+            RequestLogins logins) {
         this.vertx = vertx;
         this.options = options;
         this.reports = reports;
@@ -61,7 +62,7 @@ final class HttpRequests {
         this.actions = actions;
         this.live = live;
         this.page = page;
-        this.logins = new RequestLogins(rules);
+        this.logins = logins;
     }
 
     /**
@@ -134,6 +135,10 @@ final class HttpRequests {
         if (outage.isPresent() && !isPublic(request.path())) {
             refuseForNow(request, outage.get(), answer);
         } else if (isAllowed(request.path(), viewer)) {
+            if (gate.isUnrestricted() && !isPublic(request.path())) {
+                // A starting node may receive the ACLs, and the topics that they hide, meanwhile.
+                answer.sendOnlyIf(gate::isUnrestricted);
+            }
             route(request, viewer, answer);
         } else {
             refuseWithoutRights(request, viewer, answer);
@@ -217,7 +222,14 @@ final class HttpRequests {
                     .orElse(
                             "this path requires 'describe' on a topic or on the cluster; 'walrus acl check' shows which rule decides");
         }
-        boolean hasUsers = !viewer.gate().control().rules().policy().users().isEmpty();
+        Login login = viewer.gate().login();
+        if (!login.accepts(LoginMethod.TOKEN)) {
+            return "this path requires a login, and the node's --logins leaves these methods for HTTP: "
+                    + login.methods();
+        }
+        boolean hasUsers =
+                login.accepts(LoginMethod.PASSWORD)
+                        && !viewer.gate().control().rules().policy().users().isEmpty();
         return "this path requires a token that can read %s; send it as 'Authorization: Bearer TOKEN', or enter it as the password in your browser%s"
                 .formatted(
                         isFiltered(path) ? "a topic" : "every topic",

@@ -38,7 +38,7 @@ public final class AccessControl {
         return known.consistsOf(tokens.get(), policy.get()) ? known : refresh();
     }
 
-    /** Admits only tokens until {@link #policyLoaded}, since an unread policy looks like none. */
+    /** Reports an outage until {@link #policyLoaded}, since the stored policy may be outdated. */
     public void awaitPolicy() {
         isLoaded = false;
     }

@@ -103,7 +103,12 @@ public final class AccessGate {
      */
     public Optional<String> outage() {
         Optional<String> outage = control.outage();
-        return outage.isPresent() && isToken() ? Optional.empty() : outage;
+        return outage.isPresent() && dependsOnPolicy() ? outage : Optional.empty();
+    }
+
+    /** A node that knows of no rules stays open, so that it can be monitored without a quorum. */
+    private boolean dependsOnPolicy() {
+        return !isToken() && (!isUnrestricted() || control.rules().hasPolicy());
     }
 
     public boolean may(Operation operation, Resource resource, String name) {

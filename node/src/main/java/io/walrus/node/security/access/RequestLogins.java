@@ -1,8 +1,11 @@
 package io.walrus.node.security.access;
 
 import io.walrus.internal.PasswordToken;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +19,8 @@ public final class RequestLogins {
     private static final int REMEMBERED_MAX = 1_024;
 
     private final AccessControl control;
+    private final Set<LoginMethod> methods =
+            EnumSet.of(LoginMethod.TOKEN, LoginMethod.PASSWORD, LoginMethod.OIDC);
     private final String salt = UUID.randomUUID().toString();
 
     /** By a salted hash of the host and the credentials, the least recently used first. */
@@ -24,8 +29,13 @@ public final class RequestLogins {
 
     private @Nullable AccessRules checkedWith;
 
-    public RequestLogins(AccessControl control) {
+    /**
+     * Accepts those of the offered methods that use the Authorization header. Any website could
+     * make a browser send an anonymous request, or one with its certificate.
+     */
+    public RequestLogins(AccessControl control, Set<LoginMethod> offered) {
         this.control = control;
+        methods.retainAll(offered);
     }
 
     /**
@@ -63,7 +73,7 @@ public final class RequestLogins {
     }
 
     private CompletableFuture<AccessGate> logIn(String host, String token) {
-        AccessGate gate = control.newGate(Origin.of(host));
+        AccessGate gate = control.newGate(new Origin("", methods, host, Optional.empty()));
         return token.isEmpty()
                 ? CompletableFuture.completedFuture(gate)
                 : gate.login()

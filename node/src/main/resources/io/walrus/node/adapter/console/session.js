@@ -43,7 +43,7 @@ function askForToken() {
       resolve(await api('session'));
     } catch (error) {
       savedToken.clear();
-      const refusal = user ? 'The user name or the password is wrong, or no ACL allows this user to describe a topic.'
+      const refusal = user ? 'The user name or the password is wrong, this node accepts no passwords, or no ACL allows this user to describe a topic.'
         : 'This node does not know that token, or the token may not read any topic.';
       say(error.status === 401 ? refusal : error.message);
     }

@@ -10,6 +10,7 @@ import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.RecordPage;
 import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.NewToken;
+import io.walrus.node.security.access.Origin;
 import io.walrus.node.security.access.RequestLogins;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.MemoryBudget;
@@ -35,7 +36,7 @@ final class BrowseTest {
         var browse = new Browse(answering(ClusterQuery.Source.class, () -> plane));
         var viewer =
                 new Viewer(
-                        new RequestLogins(AccessControl.of(() -> rules))
+                        new RequestLogins(AccessControl.of(() -> rules), Origin.DEFAULT_METHODS)
                                 .gateOf("127.0.0.1", "", token.token())
                                 .join(),
                         "Bearer " + token.token(),

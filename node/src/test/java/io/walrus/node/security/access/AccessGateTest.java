@@ -39,7 +39,7 @@ final class AccessGateTest {
     private Tokens tokens = Tokens.parse("{\"tokens\": [" + TOKEN.entry() + "]}");
     private AccessPolicy policy = AccessPolicy.NONE.with(password(VERIFIER));
     private final AccessControl control = new AccessControl(() -> tokens, () -> policy);
-    private final RequestLogins logins = new RequestLogins(control);
+    private final RequestLogins logins = new RequestLogins(control, Origin.DEFAULT_METHODS);
     private final AccessGate gate = logins.gateOf("127.0.0.1", "alice", "secret").join();
 
     @ParameterizedTest
@@ -140,6 +140,20 @@ final class AccessGateTest {
         tokens = Tokens.open();
         policy = AccessPolicy.NONE;
         assertThat(logins.gateOf("127.0.0.1", "", "").join().outage()).isEmpty();
+    }
+
+    @Test
+    void startingNodeIsOpenOnlyWhileItKnowsOfNoRules() {
+        control.awaitPolicy();
+        assertThat(gate.outage()).isPresent();
+        assertThat(logins.gateOf("127.0.0.1", "", TOKEN.token()).join().outage()).isEmpty();
+
+        tokens = Tokens.open();
+        AccessGate guest = logins.gateOf("127.0.0.1", "", "").join();
+        assertThat(guest.outage()).isPresent();
+
+        policy = AccessPolicy.NONE;
+        assertThat(guest.outage()).isEmpty();
     }
 
     @Test
