@@ -3,13 +3,38 @@
 #
 #   COMPOSE_FILE=compose.yaml:compose.tokens.yaml
 
-x-tokens: &tokens
-  environment:
-    WALRUS_TOKENS_FILE: /etc/walrus/tokens/tokens.json
+x-node: &node
   # With a directory, the nodes also see a file that an editor has replaced.
   volumes: ["./tokens:/etc/walrus/tokens:ro"]
 
+x-environment: &environment
+  WALRUS_TOKENS_FILE: /etc/walrus/tokens/tokens.json
+
+# These are the listeners of compose.yaml without anonymous logins. If you change an address, change it in both files.
 services:
-  walrus1: *tokens
-  walrus2: *tokens
-  walrus3: *tokens
+  walrus1:
+    <<: *node
+    environment:
+      <<: *environment
+      WALRUS_LISTENERS: >-
+        outside logins=token+password+scram+oidc
+        client-port=8090 client-advertise=127.0.0.1:8080
+        kafka-port=9094 kafka-advertise=127.0.0.1:19092
+
+  walrus2:
+    <<: *node
+    environment:
+      <<: *environment
+      WALRUS_LISTENERS: >-
+        outside logins=token+password+scram+oidc
+        client-port=8090 client-advertise=127.0.0.1:8081
+        kafka-port=9094 kafka-advertise=127.0.0.1:19093
+
+  walrus3:
+    <<: *node
+    environment:
+      <<: *environment
+      WALRUS_LISTENERS: >-
+        outside logins=token+password+scram+oidc
+        client-port=8090 client-advertise=127.0.0.1:8082
+        kafka-port=9094 kafka-advertise=127.0.0.1:19094

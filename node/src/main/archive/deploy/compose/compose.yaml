@@ -40,7 +40,7 @@ x-environment: &environment
   WALRUS_KAFKA_PORT: "9092"
 
 # Other containers use the default listener, such as walrus1:8080 and walrus1:9092. The published ports lead to the
-# listener "outside", which advertises them. Its anonymous clients lose their rights once you turn on tokens.
+# listener "outside", which advertises them. It admits anonymous clients unless you use compose.tokens.yaml.
 services:
   walrus1:
     <<: *node
