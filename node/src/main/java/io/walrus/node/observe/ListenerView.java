@@ -37,7 +37,7 @@ public record ListenerView(ClusterMetadata view, String listener) {
 
     /** Replaces the internal addresses in a message, which any node may have worded. */
     public String translate(String message) {
-        if (listener.isEmpty()) {
+        if (listener.isEmpty() || message.indexOf(':') < 0) {
             return message;
         }
         var replacements = new HashMap<String, String>();
@@ -47,6 +47,7 @@ public record ListenerView(ClusterMetadata view, String listener) {
                             .or(() -> kafkaAddress(node))
                             .orElse("(node " + node.id() + ")");
             replacements.put(node.raftAddress(), shown);
+            replacements.put(node.raftName(), shown);
             replacements.put(HostPort.text(node.clientHost(), node.clientPort()), shown);
         }
         // Two networks may use the same address, and those of this listener must stay.

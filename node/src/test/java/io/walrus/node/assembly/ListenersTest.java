@@ -16,6 +16,7 @@ import io.walrus.node.command.StartMessage;
 import io.walrus.node.observe.ListenerView;
 import io.walrus.node.security.PeerToken;
 import io.walrus.node.security.PemFiles;
+import io.walrus.node.security.access.NewToken;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -27,10 +28,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -45,6 +52,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -68,6 +76,7 @@ final class ListenersTest {
     }
 
     @Test
+    @Tag("slow")
     void clientsLearnOnlyTheAddressesOfTheirListener() throws IOException {
         WalrusNode first = start(1, OUTSIDE);
         WalrusNode second = start(2, OUTSIDE);
@@ -121,7 +130,7 @@ final class ListenersTest {
     }
 
     @Test
-    void errorNamesNoInternalAddress() {
+    void errorNamesNoInternalAddress() throws IOException {
         WalrusNode node = start(1, OUTSIDE);
         String refusal =
                 "no reply from 127.0.0.1:%d, 127.0.0.1/127.0.0.1:%d or other:1"
@@ -134,6 +143,69 @@ final class ListenersTest {
         assertThat(ask(node, "UPGRADE 127.0.0.1:" + node.clientPort()))
                 .startsWith("ERR")
                 .contains(client(node));
+
+        String internal = "127.0.0.1:" + node.clientPort();
+        var topic =
+                new CreatableTopic()
+                        .setName("t")
+                        .setNumPartitions(1)
+                        .setReplicationFactor((short) 1);
+        topic.configs().add(new CreatableTopicConfig().setName(internal).setValue(null));
+        var request = new CreateTopicsRequestData();
+        request.topics().add(topic);
+        request.topics().add(new CreatableTopic().setName(internal));
+        var inside = call(node, "", request, 7, CreateTopicsResponseData.class).topics();
+        var outside = call(node, "outside", request, 7, CreateTopicsResponseData.class).topics();
+
+        assertThat(inside.find("t").errorMessage()).contains(internal);
+        assertThat(outside.find("t").errorMessage()).contains(client(node));
+        assertThat(outside.find(internal)).as("a name that the client chose").isNotNull();
+    }
+
+    @Test
+    void tokensLeaveAnonymousClientsNoRightsOnTopics() throws IOException {
+        NewToken admin = NewToken.of("admin", List.of("*"), List.of("*"), List.of("*"));
+        Path file =
+                Files.writeString(
+                        dir.resolve("tokens.json"), "{\"tokens\": [%s]}".formatted(admin.entry()));
+        WalrusNode node =
+                start(
+                        1,
+                        draft -> {
+                            draft.tokensFile = file.toString();
+                            draft.clusterSecret = "a secret of some length";
+                        },
+                        OUTSIDE + "+token",
+                        "closed client-port=0");
+
+        try (var closed = RawClient.connect(node.clientPortOf("closed"))) {
+            assertThat(closed.ask("METRICS")).startsWith("ERR UNAUTHORIZED");
+            assertThat(closed.ask("AUTH " + admin.token())).isEqualTo("OK");
+            assertThat(closed.ask("REGISTER orders")).isEqualTo("OK");
+        }
+        for (String request : List.of("PUT orders x", "GET orders", "REGISTER other", "DRAIN")) {
+            assertThat(ask(node, request)).as(request).startsWith("ERR FORBIDDEN");
+        }
+        assertThat(ask(node, "TOPICS")).doesNotContain("ERR", "orders");
+        assertThat(ask(node, "METRICS")).contains(client(node));
+    }
+
+    @Test
+    void composeWithTokensHasTheSameListenersWithoutAnonymousLogins() throws IOException {
+        assertThat(composeListeners("compose.tokens.yaml"))
+                .hasSize(3)
+                .isEqualTo(
+                        composeListeners("compose.yaml").stream()
+                                .map(text -> text.replace("anonymous+", ""))
+                                .toList());
+    }
+
+    private static List<String> composeListeners(String file) throws IOException {
+        return Pattern.compile("WALRUS_LISTENERS: >-(\\R {8}.*)+")
+                .matcher(Files.readString(Path.of("src/main/archive/deploy/compose", file)))
+                .results()
+                .map(MatchResult::group)
+                .toList();
     }
 
     @Test

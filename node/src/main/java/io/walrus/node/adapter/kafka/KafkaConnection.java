@@ -129,6 +129,7 @@ final class KafkaConnection implements FrameReader.Owner {
         this.runner =
                 new RequestRunner(
                         shared.apis(),
+                        shared.view(),
                         limits,
                         replies.budget(),
                         authentication,

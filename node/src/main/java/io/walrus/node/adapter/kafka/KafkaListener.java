@@ -129,6 +129,7 @@ public final class KafkaListener implements KafkaFrontEnd {
         var opened =
                 new KafkaVerticle.Shared(
                         new ApiTable(apis, () -> node.metadata().view().featureLevel()),
+                        node.metadata()::view,
                         options.connections(),
                         node.memory(),
                         node.access(),

@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.adapter.tcp.NettyChannel;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
@@ -18,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,7 @@ final class KafkaVerticle extends VerticleBase {
     /** What all connections of a node have in common. */
     record Shared(
             ApiTable apis,
+            Supplier<ClusterMetadata> view,
             ProtocolOptions options,
             NodeMemory memory,
             AccessControl access,

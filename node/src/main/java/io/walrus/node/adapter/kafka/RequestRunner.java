@@ -1,11 +1,13 @@
 package io.walrus.node.adapter.kafka;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.adapter.kafka.api.ClientLibrary;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaReplyMemory;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
+import io.walrus.node.observe.ListenerView;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
@@ -85,6 +87,7 @@ final class RequestRunner {
     private static final System.Logger LOG = System.getLogger(RequestRunner.class.getName());
 
     private final ApiTable apis;
+    private final Supplier<ClusterMetadata> view;
     private final RequestLimits limits;
     private final MemoryBudget replyBudget;
     private final Authentication authentication;
@@ -101,6 +104,7 @@ final class RequestRunner {
 
     RequestRunner(
             ApiTable apis,
+            Supplier<ClusterMetadata> view,
             RequestLimits limits,
             MemoryBudget replyBudget,
             Authentication authentication,
@@ -109,6 +113,7 @@ final class RequestRunner {
             Interceptor interceptor) {
         this.interceptor = interceptor;
         this.apis = apis;
+        this.view = view;
         this.limits = limits;
         this.replyBudget = replyBudget;
         this.authentication = authentication;
@@ -364,10 +369,7 @@ final class RequestRunner {
             }
             if (reply instanceof KafkaReply.Message message) {
                 interceptor.onReply(request, message.message());
-                return new Result(
-                        ReplyEncoder.encode(request.context(), message.message()),
-                        null,
-                        message.release());
+                return new Result(encode(request, message.message()), null, message.release());
             }
             return new Result(
                     List.of(), reply instanceof KafkaReply.Close close ? close.reason() : null);
@@ -378,7 +380,7 @@ final class RequestRunner {
     }
 
     /** A Produce with {@code acks=0} has no error reply, so its client learns by the close. */
-    private static Result errorOf(KafkaRequest request, Throwable failure) {
+    private Result errorOf(KafkaRequest request, Throwable failure) {
         Throwable cause = Failures.causeOf(failure);
         if (!(cause instanceof ApiException)) {
             report(request, cause);
@@ -395,9 +397,16 @@ final class RequestRunner {
         return Result.close(request.body().apiKey().name + " failed: " + cause.getMessage());
     }
 
-    private static Result send(
-            KafkaRequest request, ApiMessage reply, @Nullable String closeReason) {
-        return new Result(ReplyEncoder.encode(request.context(), reply), closeReason);
+    private Result send(KafkaRequest request, ApiMessage reply, @Nullable String closeReason) {
+        return new Result(encode(request, reply), closeReason);
+    }
+
+    private List<ByteBuffer> encode(KafkaRequest request, ApiMessage reply) {
+        if (!request.listener().isEmpty()) {
+            ErrorMessages.rewrite(
+                    reply, new ListenerView(view.get(), request.listener())::translate);
+        }
+        return ReplyEncoder.encode(request.context(), reply);
     }
 
     private static void report(KafkaRequest request, Throwable thrown) {

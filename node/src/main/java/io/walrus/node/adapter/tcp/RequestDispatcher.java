@@ -334,7 +334,8 @@ final class RequestDispatcher {
             }
             case TXLIST, TXSHOW ->
                     Stages.onComplete(
-                            TransactionListing.answer(command, services.queries(), gate, context),
+                            TransactionListing.answer(
+                                    command, services.queries(), gate, context, reports::translate),
                             answer::accept,
                             failure -> answer.accept(cannotReport(failure)));
             case POLICY, POLSET, POLCHECK ->

@@ -13,6 +13,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.vertx.core.Vertx;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.ChangeAccess;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
@@ -577,6 +578,7 @@ class KafkaConnectionTest {
                 new KafkaVerticle(
                         new KafkaVerticle.Shared(
                                 apis,
+                                () -> ClusterMetadata.EMPTY,
                                 options,
                                 memory,
                                 AccessControl.of(() -> rules),

@@ -6,6 +6,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.walrus.fuzz.Corpus;
 import io.walrus.fuzz.Fuzzed;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
@@ -44,6 +45,7 @@ class KafkaFuzzTest {
         private final RequestRunner runner =
                 new RequestRunner(
                         NO_APIS,
+                        () -> ClusterMetadata.EMPTY,
                         limits,
                         memory.budget(NodeMemory.Use.REPLIES),
                         authentication,

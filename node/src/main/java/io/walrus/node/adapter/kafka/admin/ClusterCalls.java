@@ -108,8 +108,7 @@ final class ClusterCalls {
                             RefusedException refusal = Refusals.from(failure);
                             if (!isRetried.test(refusal.code())
                                     || services.scheduler().nanoTime() - deadlineNanos >= 0) {
-                                throw errorOf(refusal.code())
-                                        .exception(services.translate(request, refusal.message()));
+                                throw errorOf(refusal.code()).exception(refusal.message());
                             }
                             return services.scheduler()
                                     .delay(PAUSE_MILLIS)

@@ -5,7 +5,6 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.adapter.spi.KafkaOptions;
 import io.walrus.node.assembly.data.DataPlaneWiring;
-import io.walrus.node.observe.ListenerView;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.storage.LogDirectory;
@@ -50,11 +49,6 @@ public record KafkaServices(
     /** Returns the brokers of the listener that a request has arrived on. */
     public Brokers brokers(KafkaRequest request) {
         return Objects.requireNonNull(brokersByListener.get(request.listener()));
-    }
-
-    /** Prepares a refusal's message for a client; see {@link ListenerView#translate}. */
-    public String translate(KafkaRequest request, String message) {
-        return new ListenerView(metadata.view(), request.listener()).translate(message);
     }
 
     public DataPlane dataPlane() {

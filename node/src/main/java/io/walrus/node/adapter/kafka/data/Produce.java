@@ -317,7 +317,7 @@ final class Produce {
                     errorOf(failed.code(), topic),
                     failed.code() == ErrorCode.UNKNOWN
                             ? "the partition's leader failed or did not answer in time; the batch may have been stored"
-                            : services.translate(request, failed.message()));
+                            : failed.message());
             return CompletableFuture.completedStage(null);
         }
         var stored = (AppendResult.Stored) outcome;

@@ -68,12 +68,7 @@ final class CoordinatorFinder {
                 .thenApply(
                         created -> {
                             if (created instanceof Reply.Err err) {
-                                return answer(
-                                        request,
-                                        key ->
-                                                unavailable(
-                                                        services.translate(
-                                                                request, err.message())));
+                                return answer(request, key -> unavailable(err.message()));
                             }
                             ClusterMetadata view = services.metadata().view();
                             List<Node> brokers = services.brokers(request).all(view);
@@ -146,10 +141,8 @@ final class CoordinatorFinder {
             // With this code, the Java producer and librdkafka give up at once and show the
             // message.
             return err.code() == ErrorCode.UNSUPPORTED
-                    ? error(
-                            Errors.CLUSTER_AUTHORIZATION_FAILED,
-                            services.translate(request, err.message()))
-                    : unavailable(services.translate(request, err.message()));
+                    ? error(Errors.CLUSTER_AUTHORIZATION_FAILED, err.message())
+                    : unavailable(err.message());
         }
         ClusterMetadata view = services.metadata().view();
         return CoordinatorTopic.TRANSACTIONS
