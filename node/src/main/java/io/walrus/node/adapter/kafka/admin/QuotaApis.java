@@ -75,7 +75,7 @@ final class QuotaApis {
             }
             if (!types.add(type) || (types.size() > 1 && types.contains(ClientQuotaEntity.IP))) {
                 throw new InvalidRequestException(
-                        "a filter must name each entity type once, and ip only by itself");
+                        "a filter must name each entity type once, and cannot combine ip with another");
             }
             byte match = component.matchType();
             if (match < MATCH_TYPE_EXACT
