@@ -53,11 +53,9 @@ final class ActionApi {
         this.transports = transports;
     }
 
-    void answer(HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
+    void answer(Action action, HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
         var audit = new ActionAudit(viewer.gate(), request.path());
-        Action action;
         try {
-            action = actionAt(request.path());
             admit(request, viewer);
         } catch (RequestRefused refused) {
             audit.failed(refused);
@@ -84,16 +82,6 @@ final class ActionApi {
                 .onComplete(
                         json -> answer.json(200, json.encode()),
                         failure -> answer.failed(ActionRequest.explain(failure)));
-    }
-
-    private static Action actionAt(String path) {
-        for (Action action : Action.values()) {
-            if (path.equals(PATH + action.word()) || path.equals(PATH + action.word() + PREVIEW)) {
-                return action;
-            }
-        }
-        throw new RequestRefused(
-                404, "not found; the actions are append, move and redrive, each with a /preview");
     }
 
     private void admit(HttpServerRequest request, Viewer viewer) {

@@ -43,7 +43,7 @@ final class ClusterApi {
 
     private static final int REQUESTS_MAX = 32;
 
-    private static final String PATHS =
+    static final String PATHS =
             "overview, nodes, topics, topic, partitions, segments, cursors, groups, group, kafka-groups,"
                     + " kafka-group, transactions, transaction, entries, search, ends, tail and actions";
 
@@ -78,7 +78,7 @@ final class ClusterApi {
         this.queries = queries;
     }
 
-    void answer(String path, MultiMap params, Viewer viewer, HttpAnswer answer) {
+    void answer(HttpRoute route, MultiMap params, Viewer viewer, HttpAnswer answer) {
         if (running >= REQUESTS_MAX) {
             answer.response().putHeader("Retry-After", "1");
             answer.problem(
@@ -90,7 +90,7 @@ final class ClusterApi {
         ClusterQuery query = queries.start(worker, viewer.scope());
         var request = new Request(query, params, viewer);
         CompletionStage<String> text =
-                CompletableFuture.completedStage(path)
+                CompletableFuture.completedStage(route)
                         .thenComposeAsync(request::page, worker)
                         .thenApplyAsync(page -> text(page, query.problems()), worker);
         Future.fromCompletionStage(text, context)
@@ -120,38 +120,37 @@ final class ClusterApi {
             this.viewer = viewer;
         }
 
-        CompletionStage<? extends Record> page(String path) {
-            return switch (path) {
-                case "overview" -> CompletableFuture.completedStage(overview());
-                case "nodes" -> reports.nodes(query);
-                case "topics" -> reports.topicPages(query).topics(listing());
-                case "topic" -> reports.topicPages(query).topic(topic());
-                case "partitions" -> reports.topicPages(query).partitions(topic(), listing());
-                case "segments" -> reports.topicPages(query).segments(topicIfGiven(), listing());
-                case "cursors" ->
+        CompletionStage<? extends Record> page(HttpRoute route) {
+            return switch (route) {
+                case CLUSTER_OVERVIEW -> CompletableFuture.completedStage(overview());
+                case CLUSTER_NODES -> reports.nodes(query);
+                case CLUSTER_TOPICS -> reports.topicPages(query).topics(listing());
+                case CLUSTER_TOPIC -> reports.topicPages(query).topic(topic());
+                case CLUSTER_PARTITIONS -> reports.topicPages(query).partitions(topic(), listing());
+                case CLUSTER_SEGMENTS ->
+                        reports.topicPages(query).segments(topicIfGiven(), listing());
+                case CLUSTER_CURSORS ->
                         reports.topicPages(query)
                                 .cursors(
                                         topicIfGiven(),
                                         "true".equals(params.get("used")),
                                         listing());
-                case "groups" -> reports.groupPages(query).groups(topicIfGiven(), listing());
-                case "group" -> group();
-                case "kafka-groups" ->
+                case CLUSTER_GROUPS -> reports.groupPages(query).groups(topicIfGiven(), listing());
+                case CLUSTER_GROUP -> group();
+                case CLUSTER_KAFKA_GROUPS ->
                         reports.kafkaGroupPages(query).groups(topicIfGiven(), listing());
-                case "kafka-group" ->
+                case CLUSTER_KAFKA_GROUP ->
                         reports.kafkaGroupPages(query).group(required("group"), listing());
-                case "transactions" -> new TransactionPages(query).page(listing());
-                case "transaction" -> transaction();
-                case "entries" -> entries().thenApply(this::ifStillReadable);
-                case "search" -> searchAll().thenApply(this::ifStillReadable);
-                case "ends" -> ends().thenApply(this::ifStillReadable);
-                case "tail" -> tail().thenApply(this::ifStillReadable);
-                case "actions" ->
+                case CLUSTER_TRANSACTIONS -> new TransactionPages(query).page(listing());
+                case CLUSTER_TRANSACTION -> transaction();
+                case CLUSTER_ENTRIES -> entries().thenApply(this::ifStillReadable);
+                case CLUSTER_SEARCH -> searchAll().thenApply(this::ifStillReadable);
+                case CLUSTER_ENDS -> ends().thenApply(this::ifStillReadable);
+                case CLUSTER_TAIL -> tail().thenApply(this::ifStillReadable);
+                case CLUSTER_ACTIONS ->
                         CompletableFuture.completedStage(
                                 Action.refusals(viewer, topic().name(), params.get("group")));
-                default ->
-                        throw new RequestRefused(
-                                404, "not found; the paths under /api/v1/cluster/ are " + PATHS);
+                default -> throw new IllegalStateException(route + " has no handler");
             };
         }
 

@@ -146,11 +146,11 @@ final class HttpRequests {
     }
 
     /** The console's scripts and styles contain no data, and its sign-in form needs them. */
-    private boolean isPublic(String path) {
-        return isOpen(path) || page.hasFile(path);
+    private static boolean isPublic(String path) {
+        return isOpen(path) || Page.isFile(path);
     }
 
-    private boolean isAllowed(String path, Viewer viewer) {
+    private static boolean isAllowed(String path, Viewer viewer) {
         return isPublic(path) || (isFiltered(path) ? viewer.isSignedIn() : viewer.seesAll());
     }
 
@@ -254,34 +254,74 @@ final class HttpRequests {
     }
 
     private void route(HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
-        String path = request.path();
-        if (path.startsWith(ActionApi.PATH)) {
-            actions.answer(request, viewer, answer);
+        HttpRoute route = HttpRoute.of(request.path()).orElse(null);
+        if (route == null) {
+            answer.problem(404, "not found; " + alternativesTo(request.path()));
             return;
         }
-        if (path.startsWith(CLUSTER_API)) {
-            cluster.answer(
-                    path.substring(CLUSTER_API.length()), request.params(true), viewer, answer);
-            return;
-        }
-        if (path.startsWith(API)) {
-            api(path.substring(API.length()), request, viewer, answer);
-            return;
-        }
-        switch (path) {
-            case "/metrics" ->
+        switch (route) {
+            case VIEW, FILE -> file(request, answer);
+            case METRICS ->
                     onWorker(() -> reports.metricsPage(task -> onWorker(Executors.callable(task))))
                             .compose(this::onEventLoop)
                             .onComplete(
                                     text -> answer.send("text/plain; version=0.0.4", text),
                                     answer::failed);
-            case "/health/live" -> answer.json(200, "{\"live\":true}");
-            case "/health/ready" -> health(reports.health(), answer);
-            case "/health/caught-up" ->
+            case HEALTH_LIVE -> answer.json(200, "{\"live\":true}");
+            case HEALTH_READY -> health(reports.health(), answer);
+            case HEALTH_CAUGHT_UP ->
                     onEventLoop(reports.healthOnceCaughtUp())
                             .onComplete(health -> health(health, answer), answer::failed);
-            default -> file(request, answer);
+            case NODE -> json(reports::node, answer);
+            case CLUSTER -> json(reports::cluster, answer);
+            case TOPICS -> json(reports::topics, answer);
+            case HISTORY -> json(reports::history, answer);
+            case CURSORS ->
+                    Stages.onComplete(
+                            reports.cursors(), text -> answer.json(200, text), answer::failed);
+            case HEALTH ->
+                    onEventLoop(reports.verdict(viewer::sees, viewer.gate().isConfined()))
+                            .onComplete(text -> answer.json(200, text), answer::failed);
+            case GROUPS ->
+                    Stages.onComplete(
+                            reports.groups(), text -> answer.json(200, text), answer::failed);
+            case KAFKA_GROUPS ->
+                    onWorker(reports::kafkaGroups)
+                            .compose(this::onEventLoop)
+                            .onComplete(text -> answer.json(200, text), answer::failed);
+            case EVENTS ->
+                    answer.number("after", 0, Long.MAX_VALUE)
+                            .ifPresent(after -> json(() -> reports.events(after), answer));
+            case PICTURE ->
+                    onWorker(() -> reports.live(0))
+                            .compose(this::onEventLoop)
+                            .onComplete(text -> answer.json(200, text), answer::failed);
+            case LIVE -> live.add(request, answer, viewer::seesAll);
+            case SESSION -> answer.json(200, viewer.toJson().encode());
+            case TOPIC, TOPIC_ENTRIES ->
+                    topic(request.path(), route == HttpRoute.TOPIC_ENTRIES, viewer, answer);
+            case APPEND, APPEND_PREVIEW -> actions.answer(Action.APPEND, request, viewer, answer);
+            case MOVE, MOVE_PREVIEW -> actions.answer(Action.MOVE, request, viewer, answer);
+            case REDRIVE, REDRIVE_PREVIEW ->
+                    actions.answer(Action.REDRIVE, request, viewer, answer);
+            default -> cluster.answer(route, request.params(true), viewer, answer);
         }
+    }
+
+    private static String alternativesTo(String path) {
+        if (path.startsWith(ActionApi.PATH)) {
+            return "the actions are append, move and redrive, each with a /preview";
+        }
+        if (path.startsWith(CLUSTER_API)) {
+            return "the paths under " + CLUSTER_API + " are " + ClusterApi.PATHS;
+        }
+        return path.startsWith(API)
+                ? "the API paths are health, node, cluster, topics, topics/NAME,"
+                        + " topics/NAME/entries, cursors, groups, kafka-groups, events, history,"
+                        + " picture and live"
+                : "the available paths are /, /metrics, /health/live|ready|caught-up and "
+                        + API
+                        + "health|node|cluster|topics|cursors|groups|kafka-groups|events|history|picture|live";
     }
 
     private void health(NodeHealth health, HttpAnswer answer) {
@@ -289,63 +329,13 @@ final class HttpRequests {
     }
 
     private void file(HttpServerRequest request, HttpAnswer answer) {
-        Optional<Page.Part> part =
-                page.part(request.path(), request.getHeader("X-Forwarded-Prefix"));
-        if (part.isPresent()) {
-            answer.send(part.get().type(), part.get().bytes());
-        } else {
-            answer.problem(
-                    404,
-                    "not found; the available paths are /, /metrics, /health/live|ready|caught-up"
-                            + " and "
-                            + API
-                            + "health|node|cluster|topics|cursors|groups|kafka-groups|events|history|picture|live");
-        }
+        Page.Part part =
+                page.part(request.path(), request.getHeader("X-Forwarded-Prefix")).orElseThrow();
+        answer.send(part.type(), part.bytes());
     }
 
-    private void api(String what, HttpServerRequest request, Viewer viewer, HttpAnswer answer) {
-        switch (what) {
-            case "node" -> json(reports::node, answer);
-            case "cluster" -> json(reports::cluster, answer);
-            case "topics" -> json(reports::topics, answer);
-            case "history" -> json(reports::history, answer);
-            case "cursors" ->
-                    Stages.onComplete(
-                            reports.cursors(), text -> answer.json(200, text), answer::failed);
-            case "health" ->
-                    onEventLoop(reports.verdict(viewer::sees, viewer.gate().isConfined()))
-                            .onComplete(text -> answer.json(200, text), answer::failed);
-            case "groups" ->
-                    Stages.onComplete(
-                            reports.groups(), text -> answer.json(200, text), answer::failed);
-            case "kafka-groups" ->
-                    onWorker(reports::kafkaGroups)
-                            .compose(this::onEventLoop)
-                            .onComplete(text -> answer.json(200, text), answer::failed);
-            case "events" ->
-                    answer.number("after", 0, Long.MAX_VALUE)
-                            .ifPresent(after -> json(() -> reports.events(after), answer));
-            case "picture" ->
-                    onWorker(() -> reports.live(0))
-                            .compose(this::onEventLoop)
-                            .onComplete(text -> answer.json(200, text), answer::failed);
-            case "live" -> live.add(request, answer, viewer::seesAll);
-            case "session" -> answer.json(200, viewer.toJson().encode());
-            default -> topic(what.split("/", -1), viewer, answer);
-        }
-    }
-
-    private void topic(String[] words, Viewer viewer, HttpAnswer answer) {
-        boolean isEntries = words.length == 3 && words[2].equals("entries");
-        if (!words[0].equals("topics") || words.length != 2 && !isEntries) {
-            answer.problem(
-                    404,
-                    "not found; the API paths are health, node, cluster, topics, topics/NAME,"
-                            + " topics/NAME/entries, cursors, groups, kafka-groups, events, history,"
-                            + " picture and live");
-            return;
-        }
-        String name = words[1].replace("%40", "@");
+    private void topic(String path, boolean isEntries, Viewer viewer, HttpAnswer answer) {
+        String name = path.substring(API.length()).split("/", -1)[1].replace("%40", "@");
         Optional<TopicMetadata> found =
                 reports.find(name).filter(topic -> viewer.sees(topic.topicName()));
         if (found.isEmpty()) {

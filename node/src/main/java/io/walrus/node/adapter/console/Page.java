@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -69,8 +70,8 @@ final class Page {
         return VIEWS.matcher(path).matches();
     }
 
-    boolean hasFile(String path) {
-        return parts.containsKey(path);
+    static boolean isFile(String path) {
+        return path.startsWith("/") && Arrays.asList(FILES).contains(path.substring(1));
     }
 
     /**
