@@ -1,13 +1,11 @@
 package io.walrus.node.adapter.kafka;
 
 import static io.walrus.metadata.Acl.Resource.CLUSTER;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.ChangeAccess;
 import io.walrus.node.Policies;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,10 +13,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
-import org.apache.kafka.common.message.SaslAuthenticateRequestData;
-import org.apache.kafka.common.message.SaslAuthenticateResponseData;
-import org.apache.kafka.common.message.SaslHandshakeRequestData;
-import org.apache.kafka.common.protocol.ApiMessage;
 
 /** A new user on a cluster of {@link #NODES} nodes. Each change returns once all nodes apply it. */
 final class KafkaUser {
@@ -83,14 +77,7 @@ final class KafkaUser {
     }
 
     RawKafkaClient connect(int node) throws IOException {
-        RawKafkaClient client = cluster.connect(node);
-        client.call(new SaslHandshakeRequestData().setMechanism("PLAIN"), 1, ApiMessage.class);
-        var login =
-                new SaslAuthenticateRequestData()
-                        .setAuthBytes(
-                                ("\0" + name + "\0" + PASSWORD).getBytes(StandardCharsets.UTF_8));
-        assertThat(client.call(login, 2, SaslAuthenticateResponseData.class).errorCode()).isZero();
-        return client;
+        return cluster.connect(node).logIn(name, PASSWORD);
     }
 
     /** Connects to the coordinator of the user's group once that answers. */

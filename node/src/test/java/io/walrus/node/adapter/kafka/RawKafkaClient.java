@@ -1,9 +1,15 @@
 package io.walrus.node.adapter.kafka;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
@@ -16,6 +22,19 @@ public final class RawKafkaClient extends BlockingClient {
     /** Returns the frame of a request, for {@link #write}. */
     public static byte[] frame(ApiMessage request, int version) {
         return frame(header(request, version, 0), request);
+    }
+
+    /** Starts a SASL/PLAIN exchange. */
+    public void handshake() throws IOException {
+        call(new SaslHandshakeRequestData().setMechanism("PLAIN"), 1, ApiMessage.class);
+    }
+
+    public RawKafkaClient logIn(String user, String password) throws IOException {
+        handshake();
+        byte[] message = ("\0" + user + "\0" + password).getBytes(StandardCharsets.UTF_8);
+        var login = new SaslAuthenticateRequestData().setAuthBytes(message);
+        assertThat(call(login, 2, SaslAuthenticateResponseData.class).errorCode()).isZero();
+        return this;
     }
 
     /** Waits for the next byte, and returns whether the node closed the connection instead. */

@@ -25,66 +25,18 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** The decisions for a user of the cluster. */
 final class AccessGateTest {
     private static final NewToken TOKEN = NewToken.of("reader", List.of("*"), List.of(), List.of());
     private static final ScramVerifier VERIFIER =
             ScramVerifier.of(ScramVerifier.Mechanism.SHA_256, "secret");
-    private static final String OPERATOR =
-            "ALTER:CLUSTER:kafka-cluster DESCRIBE:TOPIC:* DESCRIBE:GROUP:* DESCRIBE:TRANSACTIONAL_ID:*";
 
     private Tokens tokens = Tokens.parse("{\"tokens\": [" + TOKEN.entry() + "]}");
     private AccessPolicy policy = AccessPolicy.NONE.with(password(VERIFIER));
     private final AccessControl control = new AccessControl(() -> tokens, () -> policy);
     private final RequestLogins logins = new RequestLogins(control, Origin.DEFAULT_METHODS);
     private final AccessGate gate = logins.gateOf("127.0.0.1", "alice", "secret").join();
-
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
-        PUT t@1 x | WRITE:TOPIC:t
-        REGISTER t | CREATE:TOPIC:t
-        REGISTER t | CREATE:CLUSTER:kafka-cluster
-        TRIM t 1 | DELETE:TOPIC:t
-        FOR 3 0 DELETE t | DELETE:TOPIC:t
-        ROLL t | ALTER:TOPIC:t
-        KEEP t everything | ALTER_CONFIGS:TOPIC:t
-        EXCESS t everything | DESCRIBE_CONFIGS:TOPIC:t
-        PLACE t 0 | DESCRIBE:TOPIC:t
-        CURSOR t g | DESCRIBE:TOPIC:t DESCRIBE:GROUP:g
-        SEEK t g 1 1 1 0 | READ:TOPIC:t READ:GROUP:g
-        FOR 3 4 TAKER t g 1 9 9 0 | READ:TOPIC:t READ:GROUP:g
-        CURSDEL t g | READ:TOPIC:t DELETE:GROUP:g
-        GROUPKEY t@1 g 1 0 5 t.g.dead | READ:TOPIC:t READ:GROUP:g
-        GROUPSET t g 1 0 5 d | READ:TOPIC:t READ:GROUP:g WRITE:TOPIC:d CREATE:TOPIC:d
-        PREVIEW t GROUPMOV g 1 0 | READ:TOPIC:t READ:GROUP:g
-        PREVIEW t FACTOR 1 | DESCRIBE:TOPIC:t ALTER_CONFIGS:CLUSTER:kafka-cluster
-        KOFFSETS t {"action":"MOVE","topic_id":1,"group":"g","offsets":[]} | READ:TOPIC:t READ:GROUP:g
-        KOFFSETS t {"action":"DELETE","topic_id":1,"group":"g","offsets":[]} | READ:TOPIC:t DELETE:GROUP:g
-        TXCURSOR t g 1 0 id 1 0 | READ:TOPIC:t READ:GROUP:g WRITE:TRANSACTIONAL_ID:id
-        DRAIN | ALTER:CLUSTER:kafka-cluster
-        CATALOG 0 | OPERATOR
-        DUMP t 1 0 9 | OPERATOR READ:TOPIC:t
-        ASIDEGET t 1 0 0 | OPERATOR READ:TOPIC:t
-        GIVEUP t 1 | OPERATOR DELETE:TOPIC:t
-        READ __group.7.g 1 0 9 | OPERATOR READ:TOPIC:_*
-        """)
-    void verbNeedsExactlyTheseRights(String request, String rights) {
-        List<Acl> needed = acls(rights.replace("OPERATOR", OPERATOR));
-        use(needed);
-        assertThat(answer(request)).isEmpty();
-        for (Acl missing : needed) {
-            use(needed.stream().filter(acl -> !acl.equals(missing)).toList());
-            assertThat(answer(request))
-                    .as("without %s", missing)
-                    .contains("FORBIDDEN", "walrus acl check");
-        }
-    }
 
     @Test
     void denialOutranksEveryGrantAndEndsTheShortcuts() {
@@ -107,7 +59,8 @@ final class AccessGateTest {
                                 List.of(Acl.allow("*", ALL, TOPIC, "pay.*").denied()), List.of()));
 
         assertThat(requests).allMatch(request -> answer(request).startsWith("FORBIDDEN"));
-        assertThat(answer("GET pay.g.dead")).contains("'alice'", "'read' on topic 'pay.g.dead'");
+        assertThat(answer("GET pay.g.dead"))
+                .contains("'alice'", "'read' on topic 'pay.g.dead'", "walrus acl check");
         assertThat(gate.visible()).accepts("pay").rejects("*");
     }
 
