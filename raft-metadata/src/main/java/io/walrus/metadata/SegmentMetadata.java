@@ -251,6 +251,11 @@ public record SegmentMetadata(
         return compacted.isPresent() && compacted.get().isMergeOnly();
     }
 
+    /** Returns whether a restore created the segment, so that no boot of any leader wrote it. */
+    public boolean isFromBackup() {
+        return leaderBoot == 0;
+    }
+
     /** Returns whether compaction may have removed records or changed places. */
     public boolean isCleaned() {
         return compacted.isPresent() && !compacted.get().isMergeOnly();

@@ -510,8 +510,8 @@ public record TopicMetadata(
      * has none of those. No boot of any store has led a restored segment.
      */
     public Optional<SegmentMetadata> segmentAfterRestore() {
-        return firstSegment().leaderBoot() == 0
-                ? segments.stream().filter(segment -> segment.leaderBoot() != 0).findFirst()
+        return firstSegment().isFromBackup()
+                ? segments.stream().filter(segment -> !segment.isFromBackup()).findFirst()
                 : Optional.empty();
     }
 

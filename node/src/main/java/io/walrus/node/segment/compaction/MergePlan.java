@@ -82,9 +82,9 @@ final class MergePlan {
         return (long) (facts.size(input.segment()).bytes() * kept);
     }
 
-    /** Kafka consumers detect a restore by where the segments without a leader's boot end. */
+    /** Kafka consumers detect a restore by where the restored segments end. */
     static boolean crossesRestore(SegmentMetadata one, SegmentMetadata other) {
-        return (one.leaderBoot() == 0) != (other.leaderBoot() == 0);
+        return one.isFromBackup() != other.isFromBackup();
     }
 
     private void add(Input input) {
