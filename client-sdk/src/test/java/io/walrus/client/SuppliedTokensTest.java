@@ -7,6 +7,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import java.util.Base64;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -61,7 +62,7 @@ final class SuppliedTokensTest {
 
     private String at(long millis) {
         now.set(millis);
-        return tokens.get(600_000).join();
+        return tokens.get(600_000).copy().orTimeout(30, TimeUnit.SECONDS).join();
     }
 
     private static String tokenUntil(long seconds) {

@@ -270,8 +270,10 @@ public record NodeOptions(
                         kafkaPort,
                         kafkaAdvertise,
                         new ListenerOptions.Tls(tlsCert, tlsKey, tlsCa),
-                        logins),
-                listeners);
+                        logins,
+                        !oidcIssuer.isEmpty()),
+                listeners,
+                !oidcIssuer.isEmpty());
         OptionRules.checkZone(zone);
         REBALANCE_RATE.check(rebalanceRate);
         NodeOption.COMPRESSION_RATE.check(compressionRate);

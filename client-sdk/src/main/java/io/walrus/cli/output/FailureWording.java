@@ -74,6 +74,9 @@ public final class FailureWording {
                 .replace(
                         "send AUTH <token> first",
                         "pass it with --token-file FILE, WALRUS_TOKEN or a profile")
+                .replace(
+                        "log in with AUTH",
+                        "log in with --login NAME, --token-file FILE or a profile")
                 .replace("does it require TLS?", "does it require TLS (--tls-ca FILE, or --tls)?")
                 .replace("LEAVE force leaves", "'walrus node leave --force' leaves")
                 .replace("LEAVE does that", "use 'walrus node leave' instead")

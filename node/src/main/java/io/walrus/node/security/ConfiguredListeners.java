@@ -21,8 +21,10 @@ public final class ConfiguredListeners {
                         options.kafkaAdvertise(),
                         new ListenerOptions.Tls(
                                 options.tlsCert(), options.tlsKey(), options.tlsCa()),
-                        options.logins()),
-                options.listeners());
+                        options.logins(),
+                        !options.oidcIssuer().isEmpty()),
+                options.listeners(),
+                !options.oidcIssuer().isEmpty());
     }
 
     /** Returns the ports of all listeners. */

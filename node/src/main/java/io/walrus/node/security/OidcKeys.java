@@ -153,7 +153,9 @@ final class OidcKeys {
     private synchronized void endFetch(long nextMillis) {
         isFetching = false;
         fetchedNanos = clock.nanoTime();
-        fetchAfter(waiters > 0 ? PAUSE_MILLIS : nextMillis);
+        if (!isStopped) {
+            fetchAfter(waiters > 0 ? PAUSE_MILLIS : nextMillis);
+        }
     }
 
     private void use(JWKSet set) throws JOSEException {

@@ -119,6 +119,12 @@ final class LoginsTest {
     }
 
     @Test
+    void commandWithoutALoginNamesItsOptions() {
+        assertThat(CliResult.of("127.0.0.1:" + node.node().clientPort(), "put orders a", "").err())
+                .contains("--login NAME", "--token-file FILE");
+    }
+
+    @Test
     void javaClientReportsWhyALoginFails() {
         assertThat(topics(options().setLogin("bob", " pencil "))).contains("orders");
         for (String user : List.of("bob", "stranger")) {

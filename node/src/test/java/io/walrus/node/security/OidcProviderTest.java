@@ -13,6 +13,7 @@ import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import io.vertx.core.json.JsonObject;
+import io.walrus.internal.PasswordToken;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.assembly.options.OidcSettings;
@@ -96,7 +97,7 @@ final class OidcProviderTest {
     void wrongClaimIsRefusedWithTheReason(String change, String reason) {
         String token = LoopbackProvider.sign(server.key, claims().mergeIn(new JsonObject(change)));
 
-        assertThat(logIn(token).join().refusal()).contains(reason);
+        assertThat(outcomeOf(logIn(token)).refusal()).contains(reason);
     }
 
     @Test
@@ -106,11 +107,13 @@ final class OidcProviderTest {
         symmetric.sign(new MACSigner(server.key.toPublicKey().getEncoded()));
         String forged = LoopbackProvider.sign(LoopbackProvider.newKey("first"), claims());
 
-        assertThat(logIn(symmetric.serialize()).join().refusal()).contains("signed with one of");
-        assertThat(logIn(new PlainObject(payload).serialize()).join().refusal())
+        assertThat(outcomeOf(logIn(symmetric.serialize())).refusal())
+                .contains("signed with one of");
+        assertThat(outcomeOf(logIn(new PlainObject(payload).serialize())).refusal())
                 .contains("signed JWT");
-        assertThat(logIn(forged).join().refusal()).contains("signature is invalid");
-        assertThat(logIn(valid + "a".repeat(15_000)).join().refusal()).contains("at most 15000");
+        assertThat(outcomeOf(logIn(forged)).refusal()).contains("signature is invalid");
+        assertThat(outcomeOf(logIn(valid + "a".repeat(15_000))).refusal())
+                .contains("at most 15000");
     }
 
     @Test
@@ -125,8 +128,8 @@ final class OidcProviderTest {
         clock.advance(1);
 
         assertThat(server.fetches).hasValue(2);
-        assertThat(genuine.join().refusal()).isNull();
-        assertThat(invented.join().refusal()).contains("not signed with a key");
+        assertThat(outcomeOf(genuine).refusal()).isNull();
+        assertThat(outcomeOf(invented).refusal()).contains("not signed with a key");
     }
 
     @Test
@@ -151,8 +154,8 @@ final class OidcProviderTest {
         var unknown = logIn(LoopbackProvider.sign(LoopbackProvider.newKey("second"), claims()));
         clock.advance(OidcKeys.PAUSE_MILLIS);
 
-        assertThat(logIn(valid).join().refusal()).isNull();
-        assertThat(unknown.join().isTemporary()).isTrue();
+        assertThat(outcomeOf(logIn(valid)).refusal()).isNull();
+        assertThat(outcomeOf(unknown).isTemporary()).isTrue();
         assertThat(provider.problem()).get().asString().contains("503");
         server.isDown = false;
         clock.advance(OidcKeys.RETRY_MILLIS);
@@ -175,6 +178,39 @@ final class OidcProviderTest {
 
         assertThat(new JsonObject(Files.readString(dir.resolve("oidc-keys.json"))))
                 .isEqualTo(new JsonObject(expected));
+    }
+
+    /** The sample must stay readable. Only the port of its provider varies. */
+    @Test
+    void savedKeysOfFormat1AreRead() throws IOException {
+        String url = server.issuer() + "/keys";
+        String sample =
+                """
+                {"source":"acme %s","keys":[{"kty":"EC","crv":"P-256","kid":"k",
+                "x":"Ftqy8dmT34lsptUPsGCh12sTLOrXhvzOD48EKMdHL14",
+                "y":"PSn1DSJkmwe_vW18dCUkcpijXJjgYMSUor8VImnbLJw"}]}
+                """
+                        .formatted(url);
+        String token =
+                "eyJhbGciOiJFUzI1NiIsImtpZCI6ImsifQ.eyJpc3MiOiJhY21lIiwiYXVkIjoid2FscnVzIiwic3ViIjoiYWxpY2UiLCJleHAiOjYwfQ"
+                        + ".YJ-FW4wQ0KxvIzTkrgsTFAScIQTvN-GCgJIyirh6PPbqZtQ3xI2fIA-Jrn9j9kjiCwlKCqC7De8u00uFd3H1Ag";
+        Files.writeString(dir.resolve("oidc-keys.json"), sample);
+        server.isDown = true;
+
+        provider = started("acme", url);
+
+        assertThat(outcomeOf(logIn(token)).refusal()).isNull();
+    }
+
+    @Test
+    void anotherMethodAfterAnOidcLoginIsRefusedWithTheReason() {
+        Login login = newGate().login();
+        login.introduce(valid);
+
+        var password = login.authenticate(new PasswordToken("bob", "pencil").text());
+
+        assertThat(outcomeOf(password.toCompletableFuture()).refusal())
+                .contains("open a new connection");
     }
 
     @Test
@@ -258,6 +294,12 @@ final class OidcProviderTest {
 
     private CompletableFuture<Login.Outcome> logIn(String token) {
         return newGate().login().authenticate(token).toCompletableFuture();
+    }
+
+    /** All work runs on the test's thread, so a login that has not ended never will. */
+    private static Login.Outcome outcomeOf(CompletableFuture<Login.Outcome> login) {
+        assertThat(login).isCompleted();
+        return login.join();
     }
 
     private AccessGate newGate() {

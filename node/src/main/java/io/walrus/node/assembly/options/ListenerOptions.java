@@ -72,7 +72,8 @@ public record ListenerOptions(
             int kafkaPort,
             String kafkaAdvertise,
             Tls tls,
-            List<String> logins) {
+            List<String> logins,
+            boolean hasIssuer) {
         return new ListenerOptions(
                 "",
                 new Port(
@@ -88,7 +89,7 @@ public record ListenerOptions(
                         kafkaPort,
                         Advertised.parse("kafka", kafkaAdvertise, false)),
                 tls,
-                ListenerText.logins(logins));
+                ListenerText.logins(logins, hasIssuer));
     }
 
     public boolean isDefault() {

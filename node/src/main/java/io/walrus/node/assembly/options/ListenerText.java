@@ -48,14 +48,15 @@ public final class ListenerText {
      *
      * @throws IllegalArgumentException if one is invalid, or two have the same name or port
      */
-    public static List<ListenerOptions> parseAll(ListenerOptions standard, List<String> texts) {
+    public static List<ListenerOptions> parseAll(
+            ListenerOptions standard, List<String> texts, boolean hasIssuer) {
         require(
                 texts.size() <= LISTENERS_MAX,
                 "listeners: expected at most %d, got %d".formatted(LISTENERS_MAX, texts.size()));
         var all = new ArrayList<>(List.of(standard));
         var ports = new ArrayList<>(standard.ports());
         for (String text : texts) {
-            ListenerOptions added = parse(standard, text);
+            ListenerOptions added = parse(standard, text, hasIssuer);
             require(
                     all.stream().noneMatch(earlier -> earlier.name().equals(added.name())),
                     "two listeners are named '%s'; give each its own name".formatted(added.name()));
@@ -78,7 +79,7 @@ public final class ListenerText {
                         .formatted(one.numberSetting(), other.numberSetting(), one.number()));
     }
 
-    private static ListenerOptions parse(ListenerOptions standard, String text) {
+    private static ListenerOptions parse(ListenerOptions standard, String text, boolean hasIssuer) {
         String[] parts = SEPARATOR.split(text.strip(), -1);
         String name = parts[0].strip();
         require(
@@ -88,7 +89,7 @@ public final class ListenerText {
         try {
             var listener = new ListenerText(name);
             Arrays.stream(parts).skip(1).forEach(listener::set);
-            return listener.build(standard);
+            return listener.build(standard, hasIssuer);
         } catch (IllegalArgumentException refused) {
             throw new IllegalArgumentException(
                     "listener '%s': %s".formatted(name, refused.getMessage()), refused);
@@ -105,7 +106,7 @@ public final class ListenerText {
         require(settings.put(key, value) == null, key + " is set twice");
     }
 
-    private ListenerOptions build(ListenerOptions standard) {
+    private ListenerOptions build(ListenerOptions standard, boolean hasIssuer) {
         String host =
                 OptionRules.hostOf("host", settings.getOrDefault("host", standard.client().host()));
         List<String> logins =
@@ -116,7 +117,7 @@ public final class ListenerText {
                         port("client", host),
                         port("kafka", host),
                         tls(standard.tls()),
-                        logins(logins));
+                        logins(logins, hasIssuer));
         require(
                 !listener.ports().isEmpty(),
                 "it has no port; set client-port, kafka-port or both. Spaces separate the settings, and '+' separates login methods");
@@ -166,7 +167,10 @@ public final class ListenerText {
     }
 
     /** Returns the default methods for an empty list. */
-    static Set<LoginMethod> logins(List<String> words) {
+    static Set<LoginMethod> logins(List<String> words, boolean hasIssuer) {
+        require(
+                hasIssuer || words.stream().noneMatch(word -> login(word) == LoginMethod.OIDC),
+                "the login method 'oidc' requires a provider; set --oidc-issuer and --oidc-audience");
         return words.isEmpty()
                 ? Origin.DEFAULT_METHODS
                 : words.stream().map(ListenerText::login).collect(Collectors.toUnmodifiableSet());

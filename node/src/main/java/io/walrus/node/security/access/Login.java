@@ -221,6 +221,12 @@ public final class Login {
                     "this listener does not accept the login method %s; use one of %s"
                             .formatted(nameOf(method), methods()));
         }
+        if (method != OIDC && isFromOidc(identity())) {
+            return refuse(
+                    method,
+                    "",
+                    "this connection has logged in with OIDC; open a new connection to log in as another user");
+        }
         if (method == TOKEN) {
             return useFile(TokenHash.of(token))
                     ? Outcome.ACCEPTED
@@ -379,12 +385,15 @@ public final class Login {
      */
     private synchronized boolean use(Identity proved, @Nullable Accepted token) {
         Identity before = identity();
-        if ((before.source() == Source.OIDC || before.source() == Source.EXPIRED)
-                && !before.user().equals(proved.user())) {
+        if (isFromOidc(before) && !before.user().equals(proved.user())) {
             return false;
         }
         session.set(new Session(proved, token));
         return true;
+    }
+
+    private static boolean isFromOidc(Identity identity) {
+        return identity.source() == Source.OIDC || identity.source() == Source.EXPIRED;
     }
 
     private Session current() {

@@ -20,7 +20,8 @@ final class ListenerTextTest {
                         NodeOptions.fromJson(
                                 """
     {"clientHost": "node", "tlsCert": "c", "tlsKey": "k", "tlsCa": "ca",
-     "logins": ["certificate", "anonymous"],
+     "logins": ["certificate", "anonymous"], "clusterSecret": "s",
+                                 "oidcIssuer": "https://idp.invalid", "oidcAudience": "a",
      "listeners": ["a kafka-port=1", "b client-port=2 tls=none logins=scram+oidc",
                    "c client-port=3 tls-cert=my files/c  tls-key=my files/k"]}
     """));
@@ -60,6 +61,7 @@ final class ListenerTextTest {
                 "a kafka-port=1 tls-cert=c | set tls-cert and tls-key",
                 "a kafka-port=1 logins=kerberos | expected one of anonymous, token",
                 "a kafka-port=1 logins=certificate | set tls-ca",
+                "a kafka-port=1 logins=token+password+scram+oidc | set --oidc-issuer",
                 "a kafka-port=1, a kafka-port=2 | two listeners are named 'a'",
                 "a kafka-port=1 client-port=1 | are both 1",
                 "a kafka-port=8080 | --client-port and kafka-port of listener 'a' are both 8080"
@@ -70,6 +72,14 @@ final class ListenerTextTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> NodeOptions.DEFAULTS.with(values::applyTo))
                 .withMessageContaining(cause);
+    }
+
+    @Test
+    void oidcLoginsOnTheDefaultListenerNeedAnIssuer() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(
+                        () -> NodeOptions.DEFAULTS.with(draft -> draft.logins = List.of("oidc")))
+                .withMessageContaining("set --oidc-issuer");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.ChangeAccess;
 import io.walrus.node.security.access.ScramVerifier.Mechanism;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -68,7 +69,9 @@ final class LoginTest {
                 .isCompletedWithValueMatching(Login.Outcome::isAccepted);
         assertThat(queued).isNotDone();
         blocked.release();
-        assertThat(queued.join().isAccepted()).isTrue();
+        assertThat(queued)
+                .succeedsWithin(Duration.ofSeconds(30))
+                .matches(Login.Outcome::isAccepted);
     }
 
     @Test
