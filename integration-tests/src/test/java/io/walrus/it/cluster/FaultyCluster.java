@@ -12,6 +12,7 @@ import io.walrus.it.process.NodeUnderTest;
 import io.walrus.it.process.WalrusJar;
 import io.walrus.it.process.Wire;
 import io.walrus.metadata.raft.RaftMetadata;
+import io.walrus.node.security.access.NewToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,6 +82,9 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     private volatile long delayMillis;
     private boolean hasPassed;
 
+    /** Has all rights; empty if the nodes require no login. */
+    private String token = "";
+
     private FaultyCluster(Path dir, Map<String, String> environment, Map<Integer, LoopDisk> disks) {
         assumeTrue(OS.LINUX.isCurrentOs(), "injecting faults needs signals and /proc");
         this.disks = disks;
@@ -116,12 +120,36 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     /** Starts a cluster in which every node runs from this jar and has a Kafka port. */
     public static FaultyCluster startWithKafka(
             int size, Path dir, Map<String, String> environment, Path jar) throws IOException {
+        return new FaultyCluster(dir, environment, Map.of()).grownWithKafka(size, jar);
+    }
+
+    /** Likewise, with nodes that require the {@link #token}. */
+    public static FaultyCluster startWithKafkaAndTokens(
+            int size, Path dir, Map<String, String> environment, Path jar) throws IOException {
         var cluster = new FaultyCluster(dir, environment, Map.of());
+        cluster.requireToken();
+        return cluster.grownWithKafka(size, jar);
+    }
+
+    private FaultyCluster grownWithKafka(int size, Path jar) throws IOException {
         for (int id = 1; id <= size; id++) {
-            cluster.install(id, jar);
-            cluster.enableKafka(id);
+            install(id, jar);
+            enableKafka(id);
         }
-        return cluster.grown(size);
+        return grown(size);
+    }
+
+    /** Returns the token with all rights, or an empty string if the nodes require none. */
+    public String token() {
+        return token;
+    }
+
+    private void requireToken() throws IOException {
+        var all = List.of("*");
+        NewToken root = NewToken.of("root", all, all, all, all);
+        token = root.token();
+        Files.writeString(dir.resolve("tokens.json"), "{\"tokens\": [" + root.entry() + "]}");
+        environment.put("WALRUS_CLUSTER_SECRET", "secret");
     }
 
     private FaultyCluster grown(int size) throws IOException {
@@ -264,14 +292,14 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     }
 
     private WalrusClient client(Vertx vertx, int requestTimeoutMillis, IntUnaryOperator port) {
-        return WalrusClient.create(
-                vertx,
+        var options =
                 new WalrusClientOptions()
                         .setAddresses(
                                 ids().stream()
                                         .map(id -> "127.0.0.1:" + port.applyAsInt(id))
                                         .toList())
-                        .setRequestTimeoutMillis(requestTimeoutMillis));
+                        .setRequestTimeoutMillis(requestTimeoutMillis);
+        return WalrusClient.create(vertx, token.isEmpty() ? options : options.setToken(token));
     }
 
     public int clientPort(int id) {
@@ -280,7 +308,7 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
 
     /** One request on a connection of its own. */
     public String ask(int id, String request) throws IOException {
-        try (var wire = new Wire(clientPort(id))) {
+        try (var wire = new Wire(clientPort(id)).loggedIn(token)) {
             return wire.ask(request);
         }
     }
@@ -296,6 +324,9 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
         flags.addAll(List.of("--client-advertise", "127.0.0.1:" + member.clients.port()));
         flags.addAll(List.of("--raft-advertise-host", "127.0.0.1:" + member.raft.port()));
         flags.addAll(List.of("--log-file", dir.resolve("node" + id + ".log").toString()));
+        if (!token.isEmpty()) {
+            flags.addAll(List.of("--tokens", dir.resolve("tokens.json").toString()));
+        }
         if (kafkaPorts.containsKey(id)) {
             flags.addAll(List.of("--kafka-port", kafkaPorts.get(id).toString()));
         }

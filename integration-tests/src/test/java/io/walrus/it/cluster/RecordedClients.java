@@ -99,7 +99,9 @@ public final class RecordedClients implements AutoCloseable {
         while (!ended.get()) {
             List<Integer> ids = cluster.ids();
             int node = ids.get(random.nextInt(ids.size()));
-            try (var wire = new Wire(cluster.clientPort(node), REPLY_MILLIS_MAX)) {
+            try (var wire =
+                    new Wire(cluster.clientPort(node), REPLY_MILLIS_MAX)
+                            .loggedIn(cluster.token())) {
                 for (int i = 0; i < REQUESTS_PER_NODE && !ended.get(); i++) {
                     String topic = topics.get(random.nextInt(topics.size()));
                     if (writes) {
@@ -220,7 +222,8 @@ public final class RecordedClients implements AutoCloseable {
 
     private void drain(int node, String topic) {
         int client = newClient();
-        try (var wire = new Wire(cluster.clientPort(node), REPLY_MILLIS_MAX)) {
+        try (var wire =
+                new Wire(cluster.clientPort(node), REPLY_MILLIS_MAX).loggedIn(cluster.token())) {
             String reply;
             do {
                 reply = take(wire, client, node, topic);
@@ -247,7 +250,8 @@ public final class RecordedClients implements AutoCloseable {
     }
 
     private void lookOnce(int client, int node, String topic) throws IOException {
-        try (var wire = new Wire(cluster.clientPort(node), REPLY_MILLIS_MAX)) {
+        try (var wire =
+                new Wire(cluster.clientPort(node), REPLY_MILLIS_MAX).loggedIn(cluster.token())) {
             HistoryRecorder.StateCall state = recorder.state(client, node, topic);
             Map<Long, Long> sealed = sealedOf(wire.ask("STATE " + topic));
             state.sealed(sealed);

@@ -14,12 +14,18 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Creates Kafka clients for strings, with timeouts that are long enough for a busy machine. */
-public record KafkaClients(String bootstrapServers) {
+public record KafkaClients(String bootstrapServers, String token) {
     public static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    /** Creates clients that do not log in. */
+    public KafkaClients(String bootstrapServers) {
+        this(bootstrapServers, "");
+    }
 
     public Admin admin() {
         return Admin.create(config(Map.of()));
@@ -78,6 +84,14 @@ public record KafkaClients(String bootstrapServers) {
         config.put("bootstrap.servers", bootstrapServers);
         config.put("default.api.timeout.ms", (int) TIMEOUT.toMillis());
         config.put("retry.backoff.ms", 20);
+        if (!token.isEmpty()) {
+            config.put("security.protocol", "SASL_PLAINTEXT");
+            config.put("sasl.mechanism", "PLAIN");
+            config.put(
+                    "sasl.jaas.config",
+                    "%s required username=\"token\" password=\"%s\";"
+                            .formatted(PlainLoginModule.class.getName(), token));
+        }
         return config;
     }
 }

@@ -33,6 +33,20 @@ public final class Wire implements AutoCloseable {
         out = socket.getOutputStream();
     }
 
+    /** Logs in, unless the token is empty. A failure closes the socket. */
+    public Wire loggedIn(String token) throws IOException {
+        try {
+            String reply = token.isEmpty() ? "OK" : ask("AUTH " + token);
+            if (!reply.equals("OK")) {
+                throw new IOException("cannot log in: " + reply);
+            }
+            return this;
+        } catch (IOException failed) {
+            close();
+            throw failed;
+        }
+    }
+
     public void send(String body) throws IOException {
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
         out.write(

@@ -26,15 +26,18 @@ final class LineAppender {
 
     private LineAppender() {}
 
-    /** Takes the nodes' addresses, split by commas, the topic, and how long the client tries. */
+    /**
+     * Takes the nodes' addresses, split by commas, the topic, how long the client tries, and a
+     * token that may be empty.
+     */
     public static void main(String[] args) throws IOException {
         Vertx vertx = Vertx.vertx();
+        var options =
+                new WalrusClientOptions()
+                        .setAddresses(List.of(args[0].split(",")))
+                        .setRequestTimeoutMillis(Integer.parseInt(args[2]));
         WalrusClient client =
-                WalrusClient.create(
-                        vertx,
-                        new WalrusClientOptions()
-                                .setAddresses(List.of(args[0].split(",")))
-                                .setRequestTimeoutMillis(Integer.parseInt(args[2])));
+                WalrusClient.create(vertx, args[3].isEmpty() ? options : options.setToken(args[3]));
         var answers = new ArrayList<Future<Place>>();
         var lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {

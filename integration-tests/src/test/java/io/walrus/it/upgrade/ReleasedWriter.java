@@ -52,6 +52,7 @@ final class ReleasedWriter implements AutoCloseable {
     ReleasedWriter(
             Path jar,
             String addresses,
+            String token,
             HistoryRecorder recorder,
             int client,
             String topic,
@@ -73,7 +74,8 @@ final class ReleasedWriter implements AutoCloseable {
                                 LineAppender.class.getName(),
                                 addresses,
                                 topic,
-                                Integer.toString(timeoutMillis))
+                                Integer.toString(timeoutMillis),
+                                token)
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
         writer.setDaemon(true);

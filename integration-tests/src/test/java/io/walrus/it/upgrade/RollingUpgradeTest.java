@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.internal.PasswordToken;
 import io.walrus.it.cluster.FaultyCluster;
 import io.walrus.it.cluster.IdempotentClient;
 import io.walrus.it.cluster.KafkaLoad;
@@ -26,6 +27,7 @@ import io.walrus.it.kafka.KafkaClients;
 import io.walrus.it.process.LoadedJar;
 import io.walrus.it.process.NodesUnderTest;
 import io.walrus.it.process.WalrusJar;
+import io.walrus.it.process.Wire;
 import io.walrus.it.released.Release;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.protocol.TransactionalProducer;
@@ -59,7 +61,8 @@ import org.junit.jupiter.api.io.TempDir;
  * both topics, one of them in order by key. From 0.2.0 on, the cluster is at the release's highest
  * feature level, serves Kafka clients throughout, and is backed up by the other version's command.
  * With 0.2.0, transactions are refused until the level is raised. With 0.3.0, one stays open across
- * each restart, and each mix of versions compacts a topic and takes a compressed batch.
+ * each restart, and each mix of versions compacts a topic and takes a compressed batch. That
+ * cluster requires a token throughout, and gets a user at level 10.
  *
  * <p>Nothing acknowledged is lost or stored twice, and order holds. While all nodes run, of
  * whatever version, every call succeeds; while one is away, calls fail in no other way than they
@@ -113,9 +116,10 @@ class RollingUpgradeTest {
     void fourthReleaseIsUpgradedAndRolledBackWithOpenTransactions() throws Exception {
         Path released = jarOf(Release.V0_3_0);
 
-        try (var nodes = FaultyCluster.startWithKafka(3, dir, SMALL_SEGMENTS, released);
+        try (var nodes = FaultyCluster.startWithKafkaAndTokens(3, dir, SMALL_SEGMENTS, released);
                 var transactions = new TransactionsAfterUpgrade(nodes)) {
             cluster = nodes;
+            Files.writeString(dir.resolve("token"), nodes.token());
             run(released, "topic", "create", "prices", "--compact", "--min-dirty-ratio", "0");
             transactions.commitAndBeginNext();
             awaitClients.add(
@@ -127,7 +131,9 @@ class RollingUpgradeTest {
             var price = new AtomicInteger();
             awaitClients.add(() -> replacePrice(released, "price " + price.incrementAndGet()));
             awaitOk("REGISTER " + BatchesAfterUpgrade.TOPIC);
-            var batches = new BatchesAfterUpgrade(new KafkaClients(nodes.kafkaBootstrapServers()));
+            var batches =
+                    new BatchesAfterUpgrade(
+                            new KafkaClients(nodes.kafkaBootstrapServers(), nodes.token()));
             awaitClients.add(() -> assertThat(batches.roundTripStaysCompressed()).isFalse());
 
             upgradeAndRollBack(Release.V0_3_0, released);
@@ -135,13 +141,16 @@ class RollingUpgradeTest {
             upgrade(1);
             upgrade(2);
             assertThat(cluster.ask(1, "UPGRADE 10")).startsWith("ERR UNSUPPORTED");
+            checkUsersAreRefused();
             upgrade(3);
+            checkUsersAreRefused();
             raiseTheLevelFrom(9);
             await().atMost(WAIT).until(batches::roundTripStaysCompressed);
             awaitValues(released, BatchesAfterUpgrade.TOPIC, batches.values());
             awaitValues(
                     released, TransactionsAfterUpgrade.TOPIC, transactions.commitAndBeginNext());
             run(released, "backup", dir.resolve("backup").toString());
+            createUserAndRestart();
             cluster.passed();
         }
     }
@@ -234,6 +243,7 @@ class RollingUpgradeTest {
                             new ReleasedWriter(
                                     released,
                                     addresses(),
+                                    cluster.token(),
                                     recorder,
                                     load.newClient(),
                                     TOPICS.get(1),
@@ -299,6 +309,43 @@ class RollingUpgradeTest {
         await().atMost(WAIT).until(() -> featureLevel(3) == FeatureLevel.NEWEST);
     }
 
+    private WalrusJar.Result createUser() {
+        return cli(WalrusJar.path(), "user", "create", "alice", "--generate");
+    }
+
+    private void checkUsersAreRefused() {
+        await().atMost(WAIT)
+                .untilAsserted(
+                        () -> assertThat(createUser().err()).contains("walrus cluster upgrade"));
+    }
+
+    private void createUserAndRestart() throws IOException {
+        WalrusJar.Result created = createUser();
+        assertThat(created.exitCode()).as(created.err()).isZero();
+        String login = new PasswordToken("alice", created.out().strip()).text();
+        run(WalrusJar.path(), "acl", "add", "--user=alice", "--operation=write", "--topic=apples");
+        cluster.ids().forEach(node -> awaitRights(node, login));
+        upgrade(2);
+        awaitRights(2, login);
+        // The release has run on these directories since today's version wrote this event.
+        assertThat(cluster.ids())
+                .map(node -> dir.resolve("data" + node + "/audit.log"))
+                .anySatisfy(log -> assertThat(log).content().contains("token:root", "old-script"));
+    }
+
+    private void awaitRights(int node, String login) {
+        await().atMost(WAIT)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> checkRights(node, login));
+    }
+
+    private void checkRights(int node, String login) throws IOException {
+        try (var wire = new Wire(cluster.clientPort(node)).loggedIn(login)) {
+            assertThat(wire.ask("PUT apples a")).isEqualTo("OK");
+            assertThat(wire.ask("PUT pears p")).startsWith("ERR FORBIDDEN");
+        }
+    }
+
     private int featureLevel(int node) throws IOException {
         return new JsonObject(cluster.ask(node, "METRICS")).getInteger("feature_level");
     }
@@ -321,8 +368,7 @@ class RollingUpgradeTest {
         TransactionalProducer open = transactions.begin("open");
         awaitValues(released, topic, committed);
 
-        WalrusJar.Result refused =
-                LoadedJar.run(released, "backup", oldBackup, "--addr", addresses());
+        WalrusJar.Result refused = cli(released, "backup", oldBackup);
         assertThat(refused.exitCode()).isNotZero();
         assertThat(refused.err()).contains("uses transactions");
         run(WalrusJar.path(), "backup", oldBackup);
@@ -339,16 +385,7 @@ class RollingUpgradeTest {
                 .untilAsserted(
                         () -> {
                             assertValues(tail(jar, topic), expected);
-                            assertValues(
-                                    LoadedJar.run(
-                                            jar,
-                                            "topic",
-                                            "export",
-                                            topic,
-                                            "-",
-                                            "--addr",
-                                            addresses()),
-                                    expected);
+                            assertValues(cli(jar, "topic", "export", topic, "-"), expected);
                         });
     }
 
@@ -505,7 +542,7 @@ class RollingUpgradeTest {
     }
 
     private boolean isHealthy(Path jar) {
-        return LoadedJar.run(jar, "cluster", "health", "--addr", addresses()).exitCode() == 0;
+        return cli(jar, "cluster", "health").exitCode() == 0;
     }
 
     /** Whoever led a segment has said how many entries it has, and every node knows. */
@@ -567,10 +604,17 @@ class RollingUpgradeTest {
         }
     }
 
-    private void run(Path jar, String... words) {
+    private WalrusJar.Result cli(Path jar, String... words) {
         var args = new ArrayList<String>(List.of(words));
         args.addAll(List.of("--addr", addresses()));
-        WalrusJar.Result result = LoadedJar.run(jar, args.toArray(String[]::new));
+        if (!cluster.token().isEmpty()) {
+            args.addAll(List.of("--token-file", dir.resolve("token").toString()));
+        }
+        return LoadedJar.run(jar, args.toArray(String[]::new));
+    }
+
+    private void run(Path jar, String... words) {
+        WalrusJar.Result result = cli(jar, words);
         assertThat(result.exitCode()).as(result.err()).isZero();
     }
 
@@ -607,16 +651,7 @@ class RollingUpgradeTest {
     }
 
     private WalrusJar.Result tail(Path jar, String topic) {
-        return LoadedJar.run(
-                jar,
-                "tail",
-                topic,
-                "--from",
-                "beginning",
-                "--format",
-                "json",
-                "--addr",
-                addresses());
+        return cli(jar, "tail", topic, "--from", "beginning", "--format", "json");
     }
 
     private static PlacedValue entry(String line) {

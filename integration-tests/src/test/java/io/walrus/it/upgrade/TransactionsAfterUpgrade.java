@@ -124,7 +124,7 @@ final class TransactionsAfterUpgrade implements AutoCloseable {
     }
 
     private KafkaProducer<String, String> kafkaProducer() {
-        return new KafkaClients(cluster.kafkaBootstrapServers())
+        return new KafkaClients(cluster.kafkaBootstrapServers(), cluster.token())
                 .producer(Map.of("transactional.id", "kafka"));
     }
 
