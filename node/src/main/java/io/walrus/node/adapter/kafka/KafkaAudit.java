@@ -5,7 +5,6 @@ import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AuditLog;
 import io.walrus.node.task.Failures;
-import io.walrus.protocol.TransactionalProducer;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -20,10 +19,6 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
-import org.apache.kafka.common.message.InitProducerIdRequestData;
-import org.apache.kafka.common.message.InitProducerIdResponseData;
-import org.apache.kafka.common.message.LeaveGroupRequestData;
-import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -58,9 +53,7 @@ final class KafkaAudit {
                             ApiKeys.INCREMENTAL_ALTER_CONFIGS, KafkaAudit::incrementalAlterConfigs),
                     Map.entry(ApiKeys.DELETE_GROUPS, KafkaAudit::deleteGroups),
                     Map.entry(ApiKeys.OFFSET_DELETE, KafkaAudit::offsetDelete),
-                    Map.entry(ApiKeys.OFFSET_COMMIT, KafkaAudit::offsetCommit),
-                    Map.entry(ApiKeys.LEAVE_GROUP, KafkaAudit::leaveGroup),
-                    Map.entry(ApiKeys.INIT_PRODUCER_ID, KafkaAudit::initProducerId));
+                    Map.entry(ApiKeys.OFFSET_COMMIT, KafkaAudit::offsetCommit));
 
     /** These errors may be reported for a change that was stored. */
     private static final Set<Errors> UNCERTAIN =
@@ -94,10 +87,7 @@ final class KafkaAudit {
         }
     }
 
-    /**
-     * Kafka's tools move offsets, remove members and abort transactions with the everyday requests
-     * of consumers and producers. Only the client id tells them apart.
-     */
+    /** A consumer that assigns its own partitions commits like a tool, but all the time. */
     private boolean isHarmless(KafkaRequest request) {
         return switch (request.body().apiKey()) {
             case CREATE_PARTITIONS ->
@@ -108,15 +98,10 @@ final class KafkaAudit {
             case OFFSET_COMMIT -> {
                 var commit = request.data(OffsetCommitRequestData.class);
                 yield commit.generationIdOrMemberEpoch() >= 0
-                        || (commit.groupId().equals(committedGroup) && !isOfAdmin(request));
+                        || commit.groupId().equals(committedGroup);
             }
-            case LEAVE_GROUP, INIT_PRODUCER_ID -> !isOfAdmin(request);
             default -> false;
         };
-    }
-
-    private static boolean isOfAdmin(KafkaRequest request) {
-        return request.context().clientId().contains("admin");
     }
 
     private void add(KafkaRequest request, String subject, Errors error) {
@@ -232,30 +217,6 @@ final class KafkaAudit {
                         GROUP_AND_PARTITION.formatted(group, name, one.partitionIndex()),
                         one.errorCode());
             }
-        }
-    }
-
-    private static void leaveGroup(KafkaRequest request, ApiMessage reply, Events events) {
-        String group = request.data(LeaveGroupRequestData.class).groupId();
-        var left = (LeaveGroupResponseData) reply;
-        if (left.errorCode() != 0 || left.members().isEmpty()) {
-            events.add(group, left.errorCode());
-            return;
-        }
-        for (var member : left.members()) {
-            events.add(
-                    "%.255s %s"
-                            .formatted(group, nameOr(member.groupInstanceId(), member.memberId())),
-                    member.errorCode());
-        }
-    }
-
-    private static void initProducerId(KafkaRequest request, ApiMessage reply, Events events) {
-        String id = request.data(InitProducerIdRequestData.class).transactionalId();
-        if (id != null) {
-            events.add(
-                    TransactionalProducer.shown(id),
-                    ((InitProducerIdResponseData) reply).errorCode());
         }
     }
 

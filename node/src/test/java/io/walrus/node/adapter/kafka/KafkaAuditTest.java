@@ -27,6 +27,8 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -38,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What the Kafka port leaves in the audit log. */
 final class KafkaAuditTest {
     private static final String HARMLESS =
-            "(Describe|List|Sasl|ConsumerGroup|Add.*ToTxn).*|ApiVersions|Metadata|Produce|Fetch|OffsetFetch|OffsetForLeaderEpoch|FindCoordinator|JoinGroup|SyncGroup|Heartbeat|CreateTopics|ElectLeaders|EndTxn|TxnOffsetCommit";
+            "(Describe|List|Sasl|ConsumerGroup|Add.*ToTxn).*|ApiVersions|Metadata|Produce|Fetch|OffsetFetch|OffsetForLeaderEpoch|FindCoordinator|JoinGroup|LeaveGroup|InitProducerId|SyncGroup|Heartbeat|CreateTopics|ElectLeaders|EndTxn|TxnOffsetCommit";
     private static final String OF_ACCESS_ADMIN =
             "CreateAcls|DeleteAcls|AlterUserScramCredentials|AlterClientQuotas";
 
@@ -77,7 +79,9 @@ final class KafkaAuditTest {
     void eachResourceIsRecordedWithItsOutcome() throws Exception {
         var first = new TopicPartition("t", 0);
         try (var audit = new AuditLines();
-                Admin admin = Admin.create(config("adminclient-1"))) {
+                Admin admin =
+                        Admin.create(
+                                Map.of("bootstrap.servers", node.node().kafkaBootstrapServers()))) {
             admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
             admin.createPartitions(Map.of("t", NewPartitions.increaseTo(2))).all().get();
             admin.incrementalAlterConfigs(
@@ -94,12 +98,12 @@ final class KafkaAuditTest {
             var offsets = Map.of(first, new OffsetAndMetadata(0, "private"));
             admin.alterConsumerGroupOffsets("g", offsets).all().get();
             admin.deleteConsumerGroupOffsets("g", Set.of(first)).all().get();
-            try (Admin application = Admin.create(config("billing"))) {
-                application.alterConsumerGroupOffsets("h", offsets).all().get();
-                application.alterConsumerGroupOffsets("h", offsets).all().get();
-            }
+            admin.alterConsumerGroupOffsets("h", offsets).all().get();
+            admin.alterConsumerGroupOffsets("h", offsets).all().get();
             admin.deleteConsumerGroups(List.of("h")).all().get();
-            admin.fenceProducers(List.of("shop")).all().get();
+            replaceConfigs("retention.ms", "123456", true);
+            replaceConfigs("retention.ms", "70000", false);
+            replaceConfigs("ssl.key.password", "private", false);
             assertThatThrownBy(admin.deleteTopics(List.of("t", "none")).all()::get)
                     .isInstanceOf(ExecutionException.class);
 
@@ -113,7 +117,8 @@ final class KafkaAuditTest {
                                     "OffsetDelete g t@0 = ok",
                                     "OffsetCommit h t@0 = ok",
                                     "DeleteGroups h = ok",
-                                    "InitProducerId shop = ok",
+                                    "AlterConfigs TOPIC t [retention.ms=70000] = ok",
+                                    "AlterConfigs TOPIC t = INVALID_CONFIG",
                                     "DeleteTopics t = ok",
                                     "DeleteTopics none = UNKNOWN_TOPIC_OR_PARTITION")
                             .map(line -> "1 ANONYMOUS: Kafka " + line)
@@ -127,9 +132,20 @@ final class KafkaAuditTest {
         }
     }
 
-    private static Map<String, Object> config(String clientId) {
-        return Map.of(
-                "bootstrap.servers", node.node().kafkaBootstrapServers(), "client.id", clientId);
+    /** The admin client no longer sends AlterConfigs. */
+    private static void replaceConfigs(String name, String value, boolean validatesOnly)
+            throws IOException {
+        var topic =
+                new AlterConfigsRequestData.AlterConfigsResource()
+                        .setResourceType(ConfigResource.Type.TOPIC.id())
+                        .setResourceName("t");
+        topic.configs()
+                .add(new AlterConfigsRequestData.AlterableConfig().setName(name).setValue(value));
+        var request = new AlterConfigsRequestData().setValidateOnly(validatesOnly);
+        request.resources().add(topic);
+        try (var client = new RawKafkaClient(node.node().kafkaPort())) {
+            client.call(request, 2, AlterConfigsResponseData.class);
+        }
     }
 
     private static Map<ConfigResource, Collection<AlterConfigOp>> set(String name, String value) {
