@@ -101,6 +101,8 @@ final class BackupRun {
                     checkMayContinue(snapshot.clusterId(), clusterId);
                     previous.putAll(snapshot.partitionsById());
                 });
+        // A user who may not read the policy should not find out after hours of copying.
+        new PolicyCopy(calls).read(catalog, false);
         directory.chooseFormat(BackupCalls.allowsCompression(catalog));
         if (BackupCalls.allowsCompression(catalog)) {
             source.useExtendedSnapshots();

@@ -14,6 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -124,6 +125,30 @@ final class BackupPolicyTest {
                     .contains("were not restored");
             target.cli("restore --topic t --as u " + backup).succeeded();
             assertThat(target.node(1).view().access()).isEqualTo(AccessPolicy.NONE);
+        }
+    }
+
+    @Test
+    void backupThatMayNotReadThePolicyFailsBeforeItCopies() throws IOException {
+        try (var source = withTokens(dir.resolve("data"))) {
+            source.run("AUTH " + ROOT.token(), "REGISTER t", "PUT t first");
+            String login = asNewAdmin(source, "bob");
+            Policies.add(
+                    source.node(1),
+                    Acl.allow(
+                                    "bob",
+                                    Acl.Operation.DESCRIBE_CONFIGS,
+                                    Acl.Resource.CLUSTER,
+                                    Acl.CLUSTER_NAME)
+                            .denied());
+            var hasCopied = new AtomicBoolean();
+            var result =
+                    source.cli(
+                            "backup " + dir.resolve("backup") + login,
+                            "DUMP",
+                            () -> hasCopied.set(true));
+            assertThat(result.err()).contains("describe-configs");
+            assertThat(hasCopied).isFalse();
         }
     }
 
