@@ -52,8 +52,8 @@ final class SharedNode implements Closeable {
     private final LocalNodes nodes;
     private final Admin admin;
 
-    SharedNode(Path dir, Path results) throws IOException {
-        nodes = new LocalNodes(Build.current(), 1, dir, results.resolve("teams"));
+    SharedNode(Path dir, Path logPrefix) throws IOException {
+        nodes = new LocalNodes(Build.current(), 1, dir, logPrefix);
         NewToken root = NewToken.of("root", List.of(), List.of(), List.of("*"));
         Path tokens = nodes.dataDir(0).resolveSibling("tokens.json");
         Files.writeString(tokens, "{\"tokens\": [" + root.entry() + "]}");
@@ -62,6 +62,9 @@ final class SharedNode implements Closeable {
                         List.of(
                                 "--kafka-port",
                                 Integer.toString(nodes.kafkaPort(0)),
+                                // Compressing what one window wrote would disturb the next.
+                                "--compression-rate",
+                                "0",
                                 "--tokens",
                                 tokens.toString()),
                         Map.of(

@@ -11,8 +11,13 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.DoubleSummaryStatistics;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Objects;
 
@@ -36,6 +41,7 @@ public final class TeamsBench {
             """;
 
     private static final int QUOTA_BYTES = 2_000_000;
+    private static final int TURN_MILLIS = 60;
 
     private List<String> rows = ROWS;
     private int rounds = 5;
@@ -100,13 +106,13 @@ public final class TeamsBench {
     }
 
     private void measure(Comparison comparison) throws Exception {
-        try (var node = new SharedNode(dir, results)) {
-            node.createUsersAndTopics();
-            for (Kind kind : Kind.values()) {
-                throughput(node, kind, 2L * windowMillis);
-            }
+        try (var node = new SharedNode(dir, results.resolve("teams"))) {
+            warmUp(node);
             if (rows.contains("acls")) {
-                measureAcls(node, comparison);
+                try (var second = new SharedNode(dir, results.resolve("teams-second"))) {
+                    warmUp(second);
+                    measureAcls(new ArrayList<>(List.of(node, second)), comparison);
+                }
             }
             if (rows.contains("quotas")) {
                 measureQuotas(node, comparison);
@@ -114,30 +120,74 @@ public final class TeamsBench {
         }
     }
 
-    private void measureAcls(SharedNode node, Comparison comparison) throws Exception {
+    private void warmUp(SharedNode node) throws Exception {
+        node.createUsersAndTopics();
+        for (Kind kind : Kind.values()) {
+            try (Traffic traffic = pausedTraffic(node, kind)) {
+                run(traffic, 2 * windowMillis);
+            }
+        }
+    }
+
+    /**
+     * The machine's speed drifts within seconds, and one JVM may compile better code than another.
+     * The nodes therefore take short turns, and swap their ACLs halfway through each round.
+     */
+    private void measureAcls(List<SharedNode> bySide, Comparison comparison) throws Exception {
+        swapAcls(bySide);
         for (int round = 1; round <= rounds; round++) {
             comparison.beginRound(round);
-            for (Side side : Side.inRound(round)) {
-                node.setAcls(side.of(List.of(0, SharedNode.ACLS)));
-                for (Kind kind : Kind.values()) {
-                    var figure =
-                            new Figure(
-                                    kind.title + ": MB/s with 2 and 10,000 ACLs",
-                                    0.97,
-                                    Figure.ANY,
-                                    Figure.ANY);
-                    comparison.add(figure, side, throughput(node, kind, windowMillis) / 1e6);
+            Map<Case, DoubleSummaryStatistics> rates = new LinkedHashMap<>();
+            takeTurns(bySide, rates);
+            swapAcls(bySide);
+            takeTurns(bySide, rates);
+            rates.forEach(
+                    (one, rate) ->
+                            comparison.add(one.figure(), one.side(), rate.getAverage() / 1e6));
+        }
+    }
+
+    private record Case(Kind kind, Side side) {
+        Figure figure() {
+            return new Figure(
+                    kind.title + ": MB/s with 2 and 10,000 ACLs", 0.97, Figure.ANY, Figure.ANY);
+        }
+    }
+
+    private static void swapAcls(List<SharedNode> bySide) throws Exception {
+        Collections.reverse(bySide);
+        Side.SUBJECT.of(bySide).setAcls(SharedNode.ACLS);
+        Side.REFERENCE.of(bySide).setAcls(0);
+    }
+
+    private void takeTurns(List<SharedNode> bySide, Map<Case, DoubleSummaryStatistics> rates)
+            throws InterruptedException {
+        for (Kind kind : Kind.values()) {
+            try (Traffic reference = pausedTraffic(Side.REFERENCE.of(bySide), kind);
+                    Traffic subject = pausedTraffic(Side.SUBJECT.of(bySide), kind)) {
+                for (int turn = 0; 2 * turn * TURN_MILLIS < windowMillis; turn++) {
+                    for (Side side : Side.inRound(turn)) {
+                        rates.computeIfAbsent(
+                                        new Case(kind, side), one -> new DoubleSummaryStatistics())
+                                .accept(run(side.of(List.of(reference, subject)), TURN_MILLIS));
+                    }
                 }
             }
         }
     }
 
-    private static double throughput(SharedNode node, Kind kind, long millis)
-            throws InterruptedException {
-        try (var traffic = new Traffic(node, kind, SharedNode.SMALL_TOPIC, 100)) {
-            traffic.awaitBytes(1 << 20);
-            return traffic.bytesPerSecond(millis);
-        }
+    private static Traffic pausedTraffic(SharedNode node, Kind kind) throws InterruptedException {
+        var traffic = new Traffic(node, kind, SharedNode.SMALL_TOPIC, 100);
+        traffic.awaitBytes(1 << 20);
+        traffic.pause();
+        return traffic;
+    }
+
+    private static double run(Traffic traffic, int millis) throws InterruptedException {
+        traffic.resume();
+        double bytesPerSecond = traffic.bytesPerSecond(millis);
+        traffic.pause();
+        return bytesPerSecond;
     }
 
     private void measureQuotas(SharedNode node, Comparison comparison) throws Exception {
@@ -147,7 +197,12 @@ public final class TeamsBench {
         try (var appends =
                 new SteadyAppends(
                         node.vertx, entry -> other.append(SharedNode.OTHER_TOPIC, entry))) {
-            Thread.sleep(windowMillis);
+            // Throttling takes paths that the JVMs have not compiled yet.
+            for (Kind kind : Kind.values()) {
+                try (var traffic = new Traffic(node, kind, SharedNode.LARGE_TOPIC, 1_000)) {
+                    traffic.bytesPerSecond(2L * windowMillis);
+                }
+            }
             for (int round = 1; round <= rounds; round++) {
                 comparison.beginRound(round);
                 for (Kind kind : Kind.values()) {

@@ -50,6 +50,7 @@ final class Traffic implements AutoCloseable {
     private volatile Progress progress = new Progress(0, 0);
 
     private volatile boolean isClosed;
+    private volatile CompletableFuture<?> resumed = CompletableFuture.completedFuture(true);
 
     Traffic(SharedNode node, Kind kind, String topic, int entryBytes) {
         this.node = node;
@@ -78,11 +79,26 @@ final class Traffic implements AutoCloseable {
 
     /** Measures from one reply to another, so that the size of the replies does not distort it. */
     double bytesPerSecond(long millis) throws InterruptedException {
+        awaitBytes(progress.bytes() + 1);
         Progress first = progress;
         Thread.sleep(millis);
         awaitBytes(progress.bytes() + 1);
         Progress last = progress;
         return (last.bytes() - first.bytes()) * 1e9 / (last.nanos() - first.nanos());
+    }
+
+    /** Stops sending, but keeps the connection. */
+    void pause() {
+        resumed = new CompletableFuture<>();
+    }
+
+    void resume() {
+        resumed.complete(null);
+    }
+
+    private boolean continues() {
+        resumed.join();
+        return !isClosed;
     }
 
     private void count(long entries) {
@@ -96,7 +112,7 @@ final class Traffic implements AutoCloseable {
         WalrusClient client = node.connect(SharedNode.MEASURED);
         Buffer payload = Buffer.buffer(entry);
         Queue<Future<?>> inFlight = new ArrayDeque<>();
-        while (!isClosed) {
+        while (continues()) {
             inFlight.add(client.append(topic, payload));
             if (inFlight.size() > IN_FLIGHT_BYTES / entry.length) {
                 inFlight.remove().await();
@@ -109,7 +125,7 @@ final class Traffic implements AutoCloseable {
     private void read() {
         WalrusClient client = node.connect(SharedNode.MEASURED);
         Place next = Place.FIRST;
-        while (!isClosed) {
+        while (continues()) {
             EntryBatch batch = client.readRecords(topic, next, IN_FLIGHT_BYTES).await();
             count(batch.entries().size());
             next = batch.next().equals(next) ? Place.FIRST : batch.next();
@@ -131,7 +147,7 @@ final class Traffic implements AutoCloseable {
         try (var producer =
                 new KafkaProducer<>(
                         settings, new ByteArraySerializer(), new ByteArraySerializer())) {
-            while (!isClosed) {
+            while (continues()) {
                 var unused = producer.send(new ProducerRecord<>(topic, entry), onReply);
             }
         }
@@ -147,7 +163,7 @@ final class Traffic implements AutoCloseable {
                         settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.assign(List.of(partition));
             consumer.seek(partition, 0);
-            while (!isClosed) {
+            while (continues()) {
                 count(consumer.poll(Duration.ofMillis(100)).count());
                 if (consumer.currentLag(partition).orElse(1) == 0) {
                     consumer.seek(partition, 0);
@@ -160,6 +176,7 @@ final class Traffic implements AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
+        resume();
         ended.orTimeout(1, TimeUnit.MINUTES).join();
     }
 }
