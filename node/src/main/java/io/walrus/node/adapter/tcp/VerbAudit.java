@@ -10,6 +10,7 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.KafkaCommand;
+import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -66,15 +67,11 @@ final class VerbAudit {
         return (index, reply) -> {
             if (batch.requests.get(index) instanceof Command command
                     && RECORDED.contains(command.verb())) {
+                String outcome =
+                        reply instanceof Reply.Err err ? AuditLog.outcomeOf(err) : AuditLog.OK;
+                AuditLog audit = gate.control().audit();
                 actionOf(command.unpinned())
-                        .ifPresent(
-                                action ->
-                                        gate.control()
-                                                .audit()
-                                                .record(
-                                                        gate.login(),
-                                                        action,
-                                                        AuditLog.outcomeOf(reply)));
+                        .ifPresent(action -> audit.record(gate.login(), action, outcome));
             }
             settle.settle(index, reply);
         };

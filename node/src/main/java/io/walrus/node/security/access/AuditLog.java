@@ -51,11 +51,9 @@ public final class AuditLog {
         add(Client.NONE, "actions of the node", action, outcome);
     }
 
-    /** Returns the outcome that a reply stands for. */
-    public static String outcomeOf(Reply reply) {
-        return reply instanceof Reply.Err err
-                ? (err.code().mayHaveHappened() ? UNKNOWN : "") + err.code() + ": " + err.message()
-                : OK;
+    /** Returns the outcome that an error stands for. */
+    public static String outcomeOf(Reply.Err err) {
+        return (err.code().mayHaveHappened() ? UNKNOWN : "") + err.code() + ": " + err.message();
     }
 
     /** Writes the pending events and summaries. The stage fails if the sink hangs. */
