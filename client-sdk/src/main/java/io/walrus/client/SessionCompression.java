@@ -175,7 +175,7 @@ final class SessionCompression {
         return reply;
     }
 
-    private static JsonObject helloIn(Reply reply) {
+    static JsonObject helloIn(Reply reply) {
         try {
             return reply instanceof Reply.Json json
                     ? new JsonObject(json.text())

@@ -31,6 +31,9 @@ final class TcpSession implements FrameHandler {
         /** One read was worked through: slots are free. */
         void onReplies(TcpSession session);
 
+        /** The server has answered a HELLO. */
+        void onHello(Reply reply);
+
         /** The socket takes writes again. */
         void onWritable(TcpSession session);
 
@@ -191,6 +194,9 @@ final class TcpSession implements FrameHandler {
             return;
         }
         heard = true;
+        if (request.command instanceof Command.Hello) {
+            owner.onHello(reply);
+        }
         inFlight.poll();
         delivery.reply(request, reply);
     }

@@ -319,6 +319,11 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     }
 
     @Override
+    public void onHello(Reply reply) {
+        probe.onHello(reply);
+    }
+
+    @Override
     public void onWritable(TcpSession from) {
         pump();
     }
@@ -327,8 +332,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     public void onLost(TcpSession from, String why, Throwable cause) {
         if (from == session) {
             session = null;
-            probe.stop();
-            probe.onProgress();
+            probe.onLost();
             stopRenewal.run();
         }
         String whyThere = why + " (" + from.address() + ")";
@@ -630,6 +634,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     /** Only another node is told the store. */
     private Optional<String> checkServer(JsonObject hello) {
         mayBeThrottled &= !hello.containsKey("store");
+        probe.onHello(hello);
         return options.getServerCheck().mismatch(hello);
     }
 

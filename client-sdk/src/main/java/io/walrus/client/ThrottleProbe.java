@@ -1,8 +1,11 @@
 package io.walrus.client;
 
 import io.vertx.core.Context;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
@@ -13,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Finds out whether a connection is slow because of a quota. Replies come in order, so it sends
  * HELLO on a second connection, and repeats that for as long as the node reports the user as
  * throttled. The timeouts stand still meanwhile. Used on the connection's context only.
+ *
+ * <p>A connection does not start with HELLO, so the first question may reach a node without support
+ * for quotas. Once any HELLO has shown that, the node is not asked until the client reconnects.
  */
 final class ThrottleProbe {
     /** The time between two questions, and the delay of a reply that prompts the first. */
@@ -23,6 +29,11 @@ final class ThrottleProbe {
      */
     private static final int SILENT_QUESTIONS_MAX = 600;
 
+    /**
+     * A slow or full node is asked this often per silence. One question may overtake the request.
+     */
+    private static final int NEGATIVE_ANSWERS_MAX = 2;
+
     private final Context context;
     private final Supplier<TcpTransport> connect;
     private final BooleanSupplier isBusy;
@@ -30,6 +41,8 @@ final class ThrottleProbe {
     private @Nullable TcpTransport connection;
     private boolean isThrottled;
     private int silentQuestions;
+    private int negativeAnswers;
+    private boolean mayHaveQuotas = true;
 
     /**
      * Creates a probe without connecting.
@@ -61,18 +74,30 @@ final class ThrottleProbe {
     }
 
     private boolean hasReason() {
-        return isBusy.getAsBoolean() && silentQuestions < SILENT_QUESTIONS_MAX;
+        return mayHaveQuotas
+                && isBusy.getAsBoolean()
+                && negativeAnswers < NEGATIVE_ANSWERS_MAX
+                && silentQuestions < SILENT_QUESTIONS_MAX;
     }
 
     private void ask(TcpTransport asked) {
         silentQuestions++;
         asked.send(new Command.Hello())
-                .map(
-                        reply ->
-                                reply instanceof Reply.Json json
-                                        && VerbClient.json(json).getBoolean("throttled", false))
+                .map(reply -> asked.equals(connection) && onHello(reply))
                 .otherwise(false)
                 .onSuccess(answer -> onAnswer(asked, answer));
+    }
+
+    /** Notes whether the node supports quotas, and returns whether it throttles the user. */
+    boolean onHello(Reply reply) {
+        return reply instanceof Reply.Json && onHello(SessionCompression.helloIn(reply));
+    }
+
+    boolean onHello(JsonObject hello) {
+        mayHaveQuotas =
+                hello.getValue("verbs") instanceof JsonArray verbs
+                        && verbs.contains(Verb.POLSET.name());
+        return mayHaveQuotas && Boolean.TRUE.equals(hello.getValue("throttled"));
     }
 
     private void onAnswer(TcpTransport asked, boolean saysThrottled) {
@@ -85,13 +110,22 @@ final class ThrottleProbe {
             Contexts.after(
                     context, TimeUnit.NANOSECONDS.toMillis(INTERVAL_NANOS), () -> ask(asked));
         } else {
+            negativeAnswers++;
             stop();
         }
     }
 
-    /** The slow connection has received a reply, or has been replaced. */
+    /** The slow connection has received a reply. */
     void onProgress() {
         silentQuestions = 0;
+        negativeAnswers = 0;
+    }
+
+    /** The next connection may lead to another node, or to an upgraded one. */
+    void onLost() {
+        stop();
+        onProgress();
+        mayHaveQuotas = true;
     }
 
     void stop() {

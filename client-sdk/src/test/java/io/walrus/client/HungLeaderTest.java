@@ -73,6 +73,8 @@ class HungLeaderTest {
                     new Reply.Json(
                             "{\"current_segment\":%d,\"leader_node\":%d}"
                                     .formatted(isOver ? 2 : 1, isOver ? 1 : 2)));
+        } else if (request instanceof Command.Hello) {
+            conversation.reply(ScriptedServer.OLD_HELLO);
         } else if (request instanceof Command.Metrics) {
             conversation.reply(
                     new Reply.Json(
@@ -110,6 +112,23 @@ class HungLeaderTest {
 
     @Test
     void slowLeaderIsNotReplaced() {
+        startWithSlowLeader();
+        assertThat(await(clientOf(other).append("t", Buffer.buffer("a"))))
+                .isEqualTo(new Place(1, 7));
+        assertThat(leader.connections()).isEqualTo(1);
+        assertThat(leader.probes()).isLessThanOrEqualTo(1);
+    }
+
+    @Test
+    void nodeThatIsKnownToPredateQuotasIsNotProbed() {
+        startWithSlowLeader();
+        WalrusClient client = clientOf(leader);
+        await(client.send(new Command.Hello()));
+        await(client.append("t", Buffer.buffer("a")));
+        assertThat(leader.probes()).isZero();
+    }
+
+    private void startWithSlowLeader() {
         goesOn = false;
         var asked = new AtomicInteger();
         start(
@@ -122,10 +141,5 @@ class HungLeaderTest {
                         silent.get().reply(new Reply.Place(1, 7));
                     }
                 });
-        assertThat(await(clientOf(other).append("t", Buffer.buffer("a"))))
-                .isEqualTo(new Place(1, 7));
-        assertThat(leader.received())
-                .filteredOn(Command.AppendNumbered.class::isInstance)
-                .hasSize(1);
     }
 }

@@ -5,6 +5,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyWriter;
@@ -20,11 +21,15 @@ import java.util.function.Function;
 /** Listens on a free loopback port and plays a script for each request. */
 public final class ScriptedServer implements AutoCloseable {
 
+    /** The reply to HELLO of a node that predates quotas. */
+    public static final Reply OLD_HELLO = new Reply.Json("{\"verbs\":[\"HELLO\"]}");
+
     private final NetServer server;
     private final List<Request> received = new CopyOnWriteArrayList<>();
     private final List<Integer> readSizes = new CopyOnWriteArrayList<>();
     private final AtomicInteger connections = new AtomicInteger();
-    private final AtomicInteger openConnections = new AtomicInteger();
+    private final List<Conversation> open = new CopyOnWriteArrayList<>();
+    private final AtomicInteger probes = new AtomicInteger();
 
     private ScriptedServer(Vertx vertx, int port, BiConsumer<Conversation, Request> script) {
         server =
@@ -72,11 +77,19 @@ public final class ScriptedServer implements AutoCloseable {
 
     /** How many there ever were. */
     public int connections() {
-        return connections.get();
+        return connections.get() - probes.get();
+    }
+
+    /**
+     * How often a client has asked whether a quota delays a reply. That depends on timing, so
+     * scripts, {@link #received} and {@link #connections} do not see it.
+     */
+    public int probes() {
+        return probes.get();
     }
 
     public int openConnections() {
-        return openConnections.get();
+        return open.size();
     }
 
     @Override
@@ -103,6 +116,8 @@ public final class ScriptedServer implements AutoCloseable {
 
         private final NetSocket socket;
         private final int number;
+        private final AtomicInteger requests = new AtomicInteger();
+        private final AtomicInteger replies = new AtomicInteger();
         private final RequestParser parser = new RequestParser(FrameParser.FRAME_BYTES_MAX);
 
         private Conversation(NetSocket socket, int number) {
@@ -118,10 +133,11 @@ public final class ScriptedServer implements AutoCloseable {
         public void reply(Reply reply) {
             Buffer out = Buffer.buffer();
             ReplyWriter.append(out, reply);
-            socket.write(out);
+            raw(out);
         }
 
         public void raw(Buffer bytes) {
+            replies.incrementAndGet();
             socket.write(bytes);
         }
 
@@ -129,12 +145,24 @@ public final class ScriptedServer implements AutoCloseable {
             socket.close();
         }
 
+        private boolean isProbe(List<Request> batch) {
+            return requests.get() == 0
+                    && batch.equals(List.of(new Command.Hello()))
+                    && open.stream().anyMatch(other -> other.requests.get() > other.replies.get());
+        }
+
         private void play(BiConsumer<Conversation, Request> script) {
-            openConnections.incrementAndGet();
-            socket.closeHandler(closed -> openConnections.decrementAndGet());
+            open.add(this);
+            socket.closeHandler(closed -> open.remove(this));
             socket.handler(
                     read -> {
                         List<Request> batch = parser.parse(read);
+                        if (isProbe(batch)) {
+                            probes.incrementAndGet();
+                            reply(OLD_HELLO);
+                            return;
+                        }
+                        requests.addAndGet(batch.size());
                         if (!batch.isEmpty()) {
                             readSizes.add(batch.size());
                         }
