@@ -48,6 +48,10 @@ final class SharedNode implements Closeable {
     private static final int ACLS_PER_REQUEST = 1_000;
 
     final Vertx vertx = Vertx.vertx();
+
+    /** On a shared event loop, one client's work would count as the other's latency. */
+    private final Vertx measuredVertx = Vertx.vertx();
+
     private final String password = UUID.randomUUID().toString();
     private final LocalNodes nodes;
     private final Admin admin;
@@ -140,7 +144,7 @@ final class SharedNode implements Closeable {
 
     WalrusClient connect(String user) {
         return WalrusClient.create(
-                vertx,
+                user.equals(MEASURED) ? measuredVertx : vertx,
                 new WalrusClientOptions()
                         .setAddresses("127.0.0.1:" + nodes.clientPort(0))
                         .setToken(new PasswordToken(user, password).text()));
@@ -166,6 +170,7 @@ final class SharedNode implements Closeable {
     public void close() throws IOException {
         admin.close(Duration.ZERO);
         vertx.close().await();
+        measuredVertx.close().await();
         nodes.close();
     }
 }
