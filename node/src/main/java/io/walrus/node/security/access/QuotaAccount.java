@@ -12,6 +12,9 @@ public final class QuotaAccount {
     /** Short replies keep the pauses between them far below any timeout. */
     private static final int READS_PER_SECOND = 8;
 
+    /** A user without credit gets still shorter replies, which delay other users less. */
+    private static final int THROTTLED_READS_PER_SECOND = 50;
+
     private static final int READ_BYTES_MIN = 1 << 10;
 
     /** The advance for a connection's first read is this fraction of a full reply. */
@@ -95,7 +98,11 @@ public final class QuotaAccount {
 
     /** Returns the byte limit for one read. */
     public int readBytesMax() {
-        long bytes = quotas.rateOf(key.get()) / READS_PER_SECOND;
+        long rate = quotas.rateOf(key.get());
+        long bytes =
+                Math.min(
+                        rate / READS_PER_SECOND,
+                        Math.max(rate / THROTTLED_READS_PER_SECOND, creditBytes()));
         return (int) Math.min(Integer.MAX_VALUE, Math.max(READ_BYTES_MIN, bytes));
     }
 

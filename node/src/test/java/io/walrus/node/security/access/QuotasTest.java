@@ -63,6 +63,15 @@ class QuotasTest {
     }
 
     @Test
+    void readsShrinkOnceTheCreditIsUsed() {
+        limit("alice", 2_000_000);
+        QuotaAccount account = open("alice");
+        assertThat(account.readBytesMax()).isEqualTo(250_000);
+        send(account, 2_000_000);
+        assertThat(account.readBytesMax()).isEqualTo(40_000);
+    }
+
+    @Test
     void loweredQuotaDoesNotLengthenAnEarlierDebt() {
         limit("alice", 1_000_000);
         send(open("alice"), 2_000_000);
