@@ -131,7 +131,7 @@ final class ClientSession {
                         dispatcher.memory(),
                         context,
                         this::afterSettling,
-                        frameBytes -> throttle.bytesToParse(frameBytes, !waiting.isEmpty()));
+                        frameBytes -> throttle.bytesToParse(frameBytes, hasParsedEnough()));
         this.replies = dispatcher.replies();
         this.replyTurn = dispatcher.memory().newReservation(replies.budget());
         this.memory = memory;
@@ -153,6 +153,16 @@ final class ClientSession {
                     throttle.exempt();
                     intake.servePeer(PeerOptions.frameBytesMax(options.frameBytesMax()));
                 });
+    }
+
+    /**
+     * A renewal of the login must get past the few requests that are pipelined behind a long poll.
+     */
+    private boolean hasParsedEnough() {
+        return !waiting.isEmpty()
+                && (unanswered.isEmpty()
+                        || !unanswered.element().isAtLongPoll()
+                        || requestMemoryBytes > NodeMemory.SMALL_BYTES_MAX);
     }
 
     private void runAfterReads(Runnable task) {
@@ -309,6 +319,12 @@ final class ClientSession {
     /** One socket write for every reply that is ready in order. */
     private void flush() {
         if (unanswered.isEmpty() || closing || !unanswered.element().hasReady()) {
+            return;
+        }
+        if (throttle.isLimited() && dispatcher.logins().login().hasExpired()) {
+            // The renewal may be behind the backlog. Clients resend after a close, but not a
+            // refusal.
+            closeAbruptly();
             return;
         }
         long readyBytes = unanswered.element().readyReplyBytes();
@@ -531,7 +547,7 @@ final class ClientSession {
 
     /** An error would be taken as the reply to a request in flight, which may still take effect. */
     private void closeExpired() {
-        if (isQuiet()) {
+        if (isQuiet() && !intake.isBlocked() && intake.pendingBytes() == 0) {
             refuseAndClose(ErrorCode.UNAUTHORIZED, "the login has expired");
         } else {
             closeAbruptly();

@@ -46,7 +46,7 @@ final class SessionThrottle {
         isExempt = true;
     }
 
-    private boolean isLimited() {
+    boolean isLimited() {
         return !isExempt && (produced.isLimited() || consumed.isLimited());
     }
 
