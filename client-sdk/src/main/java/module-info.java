@@ -37,6 +37,7 @@ module io.walrus.client {
     exports io.walrus.text;
     // This is not part of the API. A qualified export would not reach a node on the class path.
     exports io.walrus.internal;
+    exports io.walrus.internal.store;
 
     opens io.walrus.cli.access to
             info.picocli;

@@ -47,6 +47,7 @@ import org.pcollections.TreePSet;
  * @param access the users, ACLs and quotas
  * @param listeners the addresses of the added listeners, by node id and name; see {@link
  *     #addressesOf}
+ * @param tiering the object store, if the cluster has one
  */
 public record ClusterMetadata(
         String clusterId,
@@ -65,7 +66,8 @@ public record ClusterMetadata(
         SortedMap<Integer, NodeTraits> traits,
         Optional<PendingRestore> restore,
         AccessPolicy access,
-        SortedMap<Integer, Map<String, ListenerAddresses>> listeners) {
+        SortedMap<Integer, Map<String, ListenerAddresses>> listeners,
+        Optional<Tiering> tiering) {
 
     /** The maximum number of replicas of a segment. */
     public static final int REPLICAS_MAX = 7;
@@ -146,7 +148,7 @@ public record ClusterMetadata(
                 Optional.empty());
     }
 
-    /** Creates a state without users, ACLs, quotas or added listeners. */
+    /** Creates a state without users, ACLs, quotas, added listeners or an object store. */
     public ClusterMetadata(
             String clusterId,
             long version,
@@ -180,7 +182,8 @@ public record ClusterMetadata(
                 traits,
                 restore,
                 AccessPolicy.NONE,
-                Collections.emptySortedMap());
+                Collections.emptySortedMap(),
+                Optional.empty());
     }
 
     public ClusterMetadata {
@@ -450,6 +453,10 @@ public record ClusterMetadata(
         return edited(draft -> draft.access = policy);
     }
 
+    ClusterMetadata withTiering(Tiering next) {
+        return edited(draft -> draft.tiering = Optional.of(next));
+    }
+
     ClusterMetadata withNodes(
             SortedMap<Integer, NodeMetadata> newNodes, SortedSet<Integer> newDraining) {
         return edited(
@@ -547,6 +554,7 @@ public record ClusterMetadata(
         AccessPolicy access = ClusterMetadata.this.access;
         SortedMap<Integer, Map<String, ListenerAddresses>> listeners =
                 ClusterMetadata.this.listeners;
+        Optional<Tiering> tiering = ClusterMetadata.this.tiering;
 
         ClusterMetadata build() {
             return new ClusterMetadata(
@@ -566,7 +574,8 @@ public record ClusterMetadata(
                     traits,
                     restore,
                     access,
-                    listeners);
+                    listeners,
+                    tiering);
         }
     }
 }

@@ -33,6 +33,12 @@ final class Commands {
     private Commands() {}
 
     static Transition apply(ClusterMetadata state, MetadataCommand command) {
+        return command instanceof TieringCommand it
+                ? TieringCommands.apply(state, it)
+                : TieringCommands.withExpired(state, command, bySubject(state, command));
+    }
+
+    private static Transition bySubject(ClusterMetadata state, MetadataCommand command) {
         if (RestoreCommands.createsReservedTopic(state, command)) {
             return RestoreCommands.refuseCreation(state);
         }

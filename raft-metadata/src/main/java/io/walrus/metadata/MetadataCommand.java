@@ -11,7 +11,7 @@ import java.util.Optional;
  * proposer chooses the nodes in advance.
  *
  * <p>Commands are grouped by subject: {@link OfNodes}, {@link OfTopics}, {@link OfCursors}, {@link
- * OfSegments}, {@link RestoreCommand} and {@link ChangeAccess}.
+ * OfSegments}, {@link RestoreCommand}, {@link ChangeAccess} and {@link TieringCommand}.
  */
 public sealed interface MetadataCommand
         permits MetadataCommand.OfNodes,
@@ -23,6 +23,7 @@ public sealed interface MetadataCommand
                 MetadataCommand.OfRecords,
                 MetadataCommand.OfLaterLevels,
                 ChangeAccess,
+                TieringCommand,
                 RestoreCommand {
 
     /**

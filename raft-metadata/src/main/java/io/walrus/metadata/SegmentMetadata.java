@@ -36,6 +36,7 @@ import java.util.stream.Stream;
  *     moved to another leader instead of being sealed, until {@link UseSegment} is applied
  * @param loss what an operator has given up of the segment
  * @param compacted what compaction has left of the segment; empty if it is as it was written
+ * @param remote its copy in the object store, if it has been uploaded
  */
 public record SegmentMetadata(
         int number,
@@ -51,9 +52,10 @@ public record SegmentMetadata(
         Optional<SegmentSize> size,
         boolean isUnused,
         Loss loss,
-        Optional<Compacted> compacted) {
+        Optional<Compacted> compacted,
+        Optional<RemoteCopy> remote) {
 
-    /** The only replica of a segment that was given up. No member has this store. */
+    /** The only replica of a segment that was given up or offloaded. No member has this store. */
     private static final Replica NOWHERE = new Replica(0, "none");
 
     public SegmentMetadata {
@@ -82,6 +84,40 @@ public record SegmentMetadata(
                     "a compacted segment must be sealed and contain its parts and records, got segment %d with %s and %s"
                             .formatted(number, count, compacted.get()));
         }
+    }
+
+    /** Creates a segment that has no copy in the object store. */
+    public SegmentMetadata(
+            int number,
+            OptionalLong baseOffset,
+            SegmentState state,
+            long epoch,
+            int leaderNode,
+            String leaderStore,
+            long leaderBoot,
+            List<Integer> replicas,
+            OptionalLong count,
+            List<String> stores,
+            Optional<SegmentSize> size,
+            boolean isUnused,
+            Loss loss,
+            Optional<Compacted> compacted) {
+        this(
+                number,
+                baseOffset,
+                state,
+                epoch,
+                leaderNode,
+                leaderStore,
+                leaderBoot,
+                replicas,
+                count,
+                stores,
+                size,
+                isUnused,
+                loss,
+                compacted,
+                Optional.empty());
     }
 
     /** Creates a segment that is not compacted. */
@@ -342,6 +378,16 @@ public record SegmentMetadata(
                 && compacted.records() <= count;
     }
 
+    /** Returns whether any node can read the segment from the object store, while that is up. */
+    public boolean isUploaded() {
+        return remote.isPresent() && !remote.get().isMissing();
+    }
+
+    /** Returns whether the segment is kept only in the object store, and needs no replicas. */
+    public boolean isOffloaded() {
+        return remote.isPresent() && isAt(NOWHERE.node(), NOWHERE.storeId());
+    }
+
     /** Returns whether more than one store receives or holds the entries. */
     public boolean isReplicated() {
         return !stores.isEmpty();
@@ -430,6 +476,7 @@ public record SegmentMetadata(
     public boolean isMissing(ClusterMetadata view) {
         if (isGivenUp()
                 || hasNoEntries()
+                || isUploaded()
                 || (state != SegmentState.SEALED && isHeldBy(leaderNode, view))) {
             return false;
         }
@@ -492,6 +539,7 @@ public record SegmentMetadata(
     public boolean isOnlyAt(int nodeId, String storeId) {
         return isAt(nodeId, storeId)
                 && !hasNoEntries()
+                && !isUploaded()
                 && replicas.stream().allMatch(replica -> replica == nodeId);
     }
 
@@ -499,6 +547,7 @@ public record SegmentMetadata(
     boolean isOnlyAt(int nodeId, String storeId, ClusterMetadata view) {
         return isAt(nodeId, storeId)
                 && !hasNoEntries()
+                && !isUploaded()
                 && !isWholeAt(holders(view).stream().filter(holder -> holder != nodeId).toList());
     }
 
@@ -543,6 +592,9 @@ public record SegmentMetadata(
                         draft -> {
                             draft.state = SegmentState.SEALED;
                             draft.count = OptionalLong.of(exactCount);
+                            // A merge seals its first input again, with other entries than its
+                            // object has.
+                            draft.remote = Optional.empty();
                             draft.size = Optional.empty();
                             draft.isUnused = false;
                         })
@@ -574,6 +626,14 @@ public record SegmentMetadata(
 
     SegmentMetadata startingAt(OptionalLong newBaseOffset) {
         return edited(draft -> draft.baseOffset = newBaseOffset);
+    }
+
+    SegmentMetadata withRemote(RemoteCopy copy) {
+        return edited(draft -> draft.remote = Optional.of(copy));
+    }
+
+    SegmentMetadata withoutReplicas() {
+        return heldBy(List.of(NOWHERE));
     }
 
     SegmentMetadata withEpoch(long newEpoch) {
@@ -643,6 +703,7 @@ public record SegmentMetadata(
         boolean isUnused = SegmentMetadata.this.isUnused;
         Loss loss = SegmentMetadata.this.loss;
         Optional<Compacted> compacted = SegmentMetadata.this.compacted;
+        Optional<RemoteCopy> remote = SegmentMetadata.this.remote;
 
         SegmentMetadata build() {
             return new SegmentMetadata(
@@ -659,7 +720,8 @@ public record SegmentMetadata(
                     size,
                     isUnused,
                     loss,
-                    compacted);
+                    compacted,
+                    remote);
         }
     }
 }

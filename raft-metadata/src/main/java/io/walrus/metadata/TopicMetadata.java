@@ -362,6 +362,13 @@ public record TopicMetadata(
         return transactions.isEmpty() || number < transactions.get().firstUnstableSegment();
     }
 
+    /** Returns whether sealed segments are uploaded, if the cluster has an object store. */
+    public boolean isTiered() {
+        return Boolean.parseBoolean(settings.getOrDefault(TopicSettings.REMOTE_STORAGE, "").strip())
+                && !isInternal()
+                && !TopicSettings.isCompacted(settings);
+    }
+
     /** Returns the oldest retained segment. */
     public SegmentMetadata firstSegment() {
         return segments.get(0);

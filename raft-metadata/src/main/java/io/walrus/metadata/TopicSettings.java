@@ -32,6 +32,9 @@ public final class TopicSettings {
     public static final String COMPACTION_LAG_MILLIS_MIN = "min.compaction.lag.ms";
     public static final String COMPACTION_LAG_MILLIS_MAX = "max.compaction.lag.ms";
     public static final String DIRTY_RATIO_MIN = "min.cleanable.dirty.ratio";
+    public static final String REMOTE_STORAGE = "remote.storage.enable";
+    public static final String LOCAL_RETENTION_MILLIS = "local.retention.ms";
+    public static final String LOCAL_RETENTION_BYTES = "local.retention.bytes";
 
     /**
      * Set to {@code true} where a topic's policy may take effect. Version 0.2.0 accepted the policy

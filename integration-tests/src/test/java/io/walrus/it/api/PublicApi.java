@@ -60,6 +60,8 @@ final class PublicApi {
                     "io.walrus.metadata.MetadataCommand$OfCursors",
                     "io.walrus.metadata.MetadataCommand$OfSegments",
                     "io.walrus.metadata.RestoreCommand",
+                    "io.walrus.metadata.TieringCommand",
+                    "io.walrus.metadata.TieringCommand$OfCopy",
                     "io.walrus.protocol.BackupCommand",
                     "io.walrus.protocol.RecordCommand",
                     "io.walrus.protocol.KafkaCommand",

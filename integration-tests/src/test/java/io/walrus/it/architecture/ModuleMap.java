@@ -46,6 +46,7 @@ final class ModuleMap {
 
             internal                : protocol
             text                    :
+            internal.store :
             protocol                :
             report                  : protocol
             client                  : internal protocol report text
@@ -81,13 +82,14 @@ final class ModuleMap {
             node.assembly.options   : metadata node.security.access text wal
             node.assembly.directory : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node.storage.format     : internal metadata metadata.lease node.task protocol wal
+            node.storage.remote : internal.store metadata metadata.codec
             node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal
             node.storage.producer   : internal metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
             node.storage.packed     : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.producer node.task protocol wal
             node.storage.copy       : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.write      : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.read       : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.write protocol wal
-            node.storage            : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.read node.storage.write node.task protocol wal
+            node.storage            : node.storage.remote internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.read node.storage.write node.task protocol wal
             node.routing.peer       : client metadata metadata.raft.transport node.task protocol report
             node.segment            : metadata metadata.lease node.storage.* node.task protocol report wal
             node.operation.upgrade  : metadata node.segment node.task protocol report

@@ -29,6 +29,7 @@ import io.walrus.node.storage.packed.StoredLog;
 import io.walrus.node.storage.producer.ProducerMemory;
 import io.walrus.node.storage.read.SegmentReads;
 import io.walrus.node.storage.read.WarmRanges;
+import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.storage.write.DurableQuorum;
 import io.walrus.node.storage.write.ReplicaFeed;
 import io.walrus.node.storage.write.SegmentWriter;
@@ -86,6 +87,7 @@ public final class SegmentStore {
     private final ClusterClock clock;
     private final DiskWatch disk;
     private final ProducerMemory producerMemory = new ProducerMemory();
+    private final RemoteStore remote = new RemoteStore();
 
     private volatile Consumer<StoredSegment> whenDamaged = segment -> {};
 
@@ -268,6 +270,10 @@ public final class SegmentStore {
     /** Returns whether an append is on the disk before it is acknowledged. */
     public boolean syncsEachAppend() {
         return options.fsync() instanceof FsyncPolicy.Each;
+    }
+
+    public RemoteStore remote() {
+        return remote;
     }
 
     public SegmentReads reads() {

@@ -255,6 +255,7 @@ public final class MetadataCodec {
         fields.putIfAbsent("listeners", fields.objectNode());
         fields.putIfAbsent("restore", fields.nullNode());
         fields.putIfAbsent("access", JSON.valueToTree(AccessPolicy.NONE));
+        fields.putIfAbsent("tiering", fields.nullNode());
         ClusterMetadata rest = JSON.treeToValue(fields, ClusterMetadata.class);
         return new ClusterMetadata(
                 rest.clusterId(),
@@ -273,7 +274,8 @@ public final class MetadataCodec {
                 rest.traits(),
                 rest.restore(),
                 rest.access(),
-                rest.listeners());
+                rest.listeners(),
+                rest.tiering());
     }
 
     private static void checkLevel(JsonNode level) {

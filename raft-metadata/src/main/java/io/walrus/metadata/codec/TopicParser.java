@@ -10,6 +10,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.ReadRule;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
@@ -132,6 +133,7 @@ final class TopicParser {
         boolean isUnused = false;
         Loss loss = Loss.NONE;
         Optional<Compacted> compacted = Optional.empty();
+        Optional<RemoteCopy> remote = Optional.empty();
         expect(JsonToken.START_OBJECT);
         while (nextField()) {
             switch (parser.currentName()) {
@@ -149,6 +151,7 @@ final class TopicParser {
                 case "isUnused" -> isUnused = parser.getBooleanValue();
                 case "loss" -> loss = Loss.valueOf(text());
                 case "compacted" -> compacted = optional(Compacted.class);
+                case "remote" -> remote = optional(RemoteCopy.class);
                 default -> throw unknownField();
             }
         }
@@ -166,7 +169,8 @@ final class TopicParser {
                 size,
                 isUnused,
                 loss,
-                compacted);
+                compacted,
+                remote);
     }
 
     private CursorPosition position() throws IOException {

@@ -24,11 +24,14 @@ import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.PatchProducers;
 import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.ProducerCheckpoint;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.RestoreCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SetKafkaAddress;
 import io.walrus.metadata.SetListeners;
+import io.walrus.metadata.Tiering;
+import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TransactionChange;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TrimPoint;
@@ -107,6 +110,13 @@ final class TypeNames {
                 name = "checkpoint-producers"),
         @JsonSubTypes.Type(value = PatchProducers.class, name = "patch-producers"),
         @JsonSubTypes.Type(value = ChangeAccess.class, name = "change-access"),
+        @JsonSubTypes.Type(value = TieringCommand.UseObjectStore.class, name = "use-object-store"),
+        @JsonSubTypes.Type(value = TieringCommand.BeginUpload.class, name = "begin-upload"),
+        @JsonSubTypes.Type(value = TieringCommand.PublishUpload.class, name = "publish-upload"),
+        @JsonSubTypes.Type(value = TieringCommand.AbandonUploads.class, name = "abandon-uploads"),
+        @JsonSubTypes.Type(value = TieringCommand.Offload.class, name = "offload"),
+        @JsonSubTypes.Type(value = TieringCommand.MarkCopy.class, name = "mark-copy"),
+        @JsonSubTypes.Type(value = TieringCommand.ForgetObjects.class, name = "forget-objects"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = SetListeners.class, name = "set-listeners"),
         @JsonSubTypes.Type(value = UseSegment.class, name = "use-segment"),
@@ -156,6 +166,7 @@ final class TypeNames {
                     SortedMap<Integer, KafkaAddress> kafkaAddresses,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<Integer, NodeTraits> traits,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<PendingRestore> restore,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Tiering> tiering,
             @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = NoPolicy.class)
                     AccessPolicy access,
             @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -175,7 +186,8 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<SegmentSize> size,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isUnused,
             @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = NoLoss.class) Loss loss,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Compacted> compacted) {}
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Compacted> compacted,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<RemoteCopy> remote) {}
 
     /** A topic with as many replicas as the cluster says, and all its segments, likewise. */
     record OfTopics(

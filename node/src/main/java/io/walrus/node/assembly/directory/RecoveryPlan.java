@@ -6,6 +6,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.UseSegment;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 
 /**
  * What a cluster becomes when it is recovered from one surviving store, and what may be missing.
@@ -112,7 +114,10 @@ public record RecoveryPlan(
                 Collections.emptySortedMap(),
                 Optional.empty(),
                 last.access(),
-                Collections.emptySortedMap());
+                Collections.emptySortedMap(),
+                // The former cluster may still be running, so its objects must not be deleted.
+                last.tiering()
+                        .map(old -> Tiering.at(old.location(), UUID.randomUUID().toString())));
     }
 
     /** The survivor may have received entries of a segment before it learned of its first use. */

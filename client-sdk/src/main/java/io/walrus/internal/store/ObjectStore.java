@@ -1,0 +1,59 @@
+package io.walrus.internal.store;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Named byte sequences, each of which appears whole and durably or not at all. A key consists of
+ * names that are separated by slashes.
+ *
+ * <p>Thread-safe, and every method blocks. A request that fails may have taken effect. Only a
+ * {@link StoreException} says anything about an object; any other failure is an outage.
+ */
+public interface ObjectStore extends Closeable {
+    /** An object and its size. */
+    record Item(String key, long bytes) {}
+
+    /**
+     * An object that is being written, by one thread at a time. Closing discards it, unless it is
+     * committed.
+     */
+    interface Upload extends Closeable {
+        void write(byte[] bytes) throws IOException;
+
+        /** Creates the object, or fails with {@link StoreException.Kind#EXISTS}. */
+        void commit() throws IOException;
+    }
+
+    Upload create(String key) throws IOException;
+
+    /** Creates an object, or fails with {@link StoreException.Kind#EXISTS}. */
+    default void create(String key, byte[] bytes) throws IOException {
+        try (Upload upload = create(key)) {
+            upload.write(bytes);
+            upload.commit();
+        }
+    }
+
+    /** Creates an object, or atomically replaces it. */
+    void replace(String key, byte[] bytes) throws IOException;
+
+    /**
+     * Reads a range with one request, or fails with {@link StoreException.Kind#NOT_FOUND}. The
+     * result is shorter than the range only if the object ends first.
+     */
+    byte[] read(String key, long position, int length) throws IOException;
+
+    default byte[] read(String key) throws IOException {
+        return read(key, 0, Integer.MAX_VALUE);
+    }
+
+    /**
+     * Returns the objects at any depth below a prefix, which is empty or ends with a slash, by key.
+     */
+    List<Item> list(String prefix) throws IOException;
+
+    /** Durably deletes an object and its unfinished uploads, if there are any. */
+    void delete(String key) throws IOException;
+}

@@ -1,0 +1,78 @@
+package io.walrus.metadata;
+
+import java.util.Collections;
+import java.util.Objects;
+import java.util.SortedMap;
+
+/**
+ * The cluster's object store, and the keys in it that no segment names.
+ *
+ * <p>A key is recorded before its object is written, and forgotten after the object is deleted. In
+ * between, it is exactly one of these: an upload, a segment's copy, or garbage.
+ *
+ * @param location a directory, or {@code s3://BUCKET/PREFIX}
+ * @param owner the random name with which this cluster's keys begin. No other key is ever written
+ *     or deleted, so clusters can share a location
+ * @param uploads the objects that are being written, by key
+ * @param garbage the objects that may be deleted, by key
+ */
+public record Tiering(
+        String location,
+        String owner,
+        SortedMap<String, Upload> uploads,
+        SortedMap<String, Garbage> garbage) {
+    /** The node that is writing an object, and the segment for which it does so. */
+    public record Upload(int nodeId, long boot, SegmentId segment, long topicId, long generation) {}
+
+    /** Why an object may be deleted. */
+    public enum Garbage {
+        /** Its upload was never published, and a request to write it may still be in flight. */
+        ABANDONED,
+        /** No segment names it any more. */
+        EXPIRED,
+        /**
+         * It is a manifest whose segment was removed, so the objects that it lists have expired
+         * too.
+         */
+        EXPIRED_WITH_PIECES
+    }
+
+    public Tiering {
+        Objects.requireNonNull(location, "location");
+        Objects.requireNonNull(owner, "owner");
+        uploads = ClusterMetadata.shared(uploads);
+        garbage = ClusterMetadata.shared(garbage);
+    }
+
+    /** Returns the state of a store to which the cluster has written nothing. */
+    public static Tiering at(String location, String owner) {
+        return new Tiering(
+                location, owner, Collections.emptySortedMap(), Collections.emptySortedMap());
+    }
+
+    /** Returns whether the cluster may write or delete a key. */
+    public boolean owns(String key) {
+        return key.startsWith(owner + "/");
+    }
+
+    Tiering withUpload(String key, Upload upload) {
+        return with(ClusterMetadata.with(uploads, key, upload), garbage);
+    }
+
+    Tiering withoutUpload(String key) {
+        return with(ClusterMetadata.without(uploads, key), garbage);
+    }
+
+    Tiering withGarbage(String key, Garbage reason) {
+        return with(uploads, ClusterMetadata.with(garbage, key, reason));
+    }
+
+    Tiering withoutGarbage(String key) {
+        return with(uploads, ClusterMetadata.without(garbage, key));
+    }
+
+    private Tiering with(
+            SortedMap<String, Upload> nextUploads, SortedMap<String, Garbage> nextGarbage) {
+        return new Tiering(location, owner, nextUploads, nextGarbage);
+    }
+}

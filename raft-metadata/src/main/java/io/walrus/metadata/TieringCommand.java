@@ -1,0 +1,79 @@
+package io.walrus.metadata;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/** A change to what the cluster keeps in its object store; see {@link Tiering}. */
+public sealed interface TieringCommand extends MetadataCommand {
+    @Override
+    default int featureLevel() {
+        return FeatureLevel.SAFEGUARDS;
+    }
+
+    /**
+     * A change to one segment, which the key identifies across generations and recreated topics.
+     */
+    sealed interface OfCopy extends TieringCommand {
+        SegmentId segment();
+
+        String key();
+
+        @Override
+        default Optional<String> about() {
+            return Optional.of(segment().topic());
+        }
+    }
+
+    /** Records the cluster's store. It is refused if the cluster has keys in another one. */
+    record UseObjectStore(String location, String owner) implements TieringCommand {
+        public UseObjectStore {
+            Objects.requireNonNull(location, "location");
+            Objects.requireNonNull(owner, "owner");
+        }
+    }
+
+    /**
+     * Records a new random key, which only a proposer that sees this command applied may write. It
+     * is refused while the segment has another upload.
+     */
+    record BeginUpload(String key, Tiering.Upload upload) implements TieringCommand {
+        public BeginUpload {
+            Objects.requireNonNull(key, "key");
+            Objects.requireNonNull(upload, "upload");
+        }
+    }
+
+    /** Makes a verified upload the segment's copy. It is refused if the upload was abandoned. */
+    record PublishUpload(SegmentId segment, RemoteCopy copy, SegmentSize size) implements OfCopy {
+        public PublishUpload {
+            Objects.requireNonNull(copy, "copy");
+            Objects.requireNonNull(size, "size");
+        }
+
+        @Override
+        public String key() {
+            return copy.key();
+        }
+    }
+
+    /** Turns uploads into garbage. It ignores published keys, so it is safe after any outcome. */
+    record AbandonUploads(List<String> keys) implements TieringCommand {
+        public AbandonUploads {
+            keys = List.copyOf(keys);
+        }
+    }
+
+    /** Drops all replicas of a segment. It is refused unless the key is its intact copy. */
+    record Offload(SegmentId segment, String key) implements OfCopy {}
+
+    /** Records that a copy is missing or damaged, or that it is back, which also ends a loss. */
+    record MarkCopy(SegmentId segment, String key, boolean isMissing) implements OfCopy {}
+
+    /** Forgets garbage whose objects have been deleted. */
+    record ForgetObjects(List<String> keys) implements TieringCommand {
+        public ForgetObjects {
+            keys = List.copyOf(keys);
+        }
+    }
+}
