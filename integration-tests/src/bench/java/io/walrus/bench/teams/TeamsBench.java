@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.DoubleSummaryStatistics;
+import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,6 +35,7 @@ public final class TeamsBench {
               --list           print the names of the rows
               --rounds N       alternating rounds (5)
               --millis N       the window of each measurement (1500)
+              --warmup S       throttled traffic before the first round of quotas (120)
               --check          exit with 1 if a target is missed
               --dir DIR        where the node stores its data (target/bench-data)
               --results DIR    where the tables and the log go (target/bench-results)
@@ -43,8 +45,12 @@ public final class TeamsBench {
     private static final int QUOTA_BYTES = 2_000_000;
     private static final int TURN_MILLIS = 60;
 
+    /** The requests that a paused client still has in flight pass its quota in this time. */
+    private static final int DRAIN_MILLIS = 300;
+
     private List<String> rows = ROWS;
     private int rounds = 5;
+    private int warmupSeconds = 120;
     private int windowMillis = 1_500;
     private boolean check;
     private boolean listsRows;
@@ -59,12 +65,14 @@ public final class TeamsBench {
                 case "--list" -> listsRows = true;
                 case "--rounds" -> rounds = Integer.parseInt(arguments.next());
                 case "--millis" -> windowMillis = Integer.parseInt(arguments.next());
+                case "--warmup" -> warmupSeconds = Integer.parseInt(arguments.next());
                 case "--check" -> check = true;
                 case "--dir" -> dir = Path.of(arguments.next());
                 case "--results" -> results = Path.of(arguments.next());
                 case "--quick" -> {
                     rounds = 1;
                     windowMillis = 300;
+                    warmupSeconds = 1;
                 }
                 default -> throw new IllegalArgumentException("unknown option: " + name);
             }
@@ -194,18 +202,20 @@ public final class TeamsBench {
         node.setAcls(0);
         node.setQuotas(QUOTA_BYTES);
         WalrusClient other = node.connect(SharedNode.OTHER);
+        Map<Kind, Traffic> clients = new EnumMap<>(Kind.class);
+        for (Kind kind : Kind.values()) {
+            clients.put(kind, new Traffic(node, kind, SharedNode.LARGE_TOPIC, 1_000));
+        }
         try (var appends =
                 new SteadyAppends(
                         node.vertx, entry -> other.append(SharedNode.OTHER_TOPIC, entry))) {
-            // Throttling takes paths that the JVMs have not compiled yet.
-            for (Kind kind : Kind.values()) {
-                try (var traffic = new Traffic(node, kind, SharedNode.LARGE_TOPIC, 1_000)) {
-                    traffic.bytesPerSecond(2L * windowMillis);
-                }
-            }
+            // At these low rates, the JVMs compile for minutes, which delays appends on few cores.
+            Thread.sleep(1_000L * warmupSeconds);
+            clients.values().forEach(Traffic::pause);
             for (int round = 1; round <= rounds; round++) {
                 comparison.beginRound(round);
                 for (Kind kind : Kind.values()) {
+                    Traffic traffic = Objects.requireNonNull(clients.get(kind));
                     var p99 =
                             new Figure(
                                     kind.title + ": another user's p99 in ms, idle and meanwhile",
@@ -213,16 +223,19 @@ public final class TeamsBench {
                     for (Side side : Side.inRound(round)) {
                         double[] millis =
                                 side == Side.SUBJECT
-                                        ? whileThrottled(node, kind, appends, comparison)
+                                        ? whileThrottled(traffic, kind, appends, comparison)
                                         : whileIdle(appends);
                         comparison.add(p99, side, millis[millis.length * 99 / 100]);
                     }
                 }
             }
+        } finally {
+            clients.values().forEach(Traffic::close);
         }
     }
 
     private double[] whileIdle(SteadyAppends appends) throws InterruptedException {
+        Thread.sleep(DRAIN_MILLIS);
         long startNanos = System.nanoTime();
         Thread.sleep(windowMillis);
         return appends.millisSince(startNanos);
@@ -230,9 +243,10 @@ public final class TeamsBench {
 
     /** Records the throttled rate, and returns the other user's latencies. */
     private double[] whileThrottled(
-            SharedNode node, Kind kind, SteadyAppends appends, Comparison comparison)
+            Traffic traffic, Kind kind, SteadyAppends appends, Comparison comparison)
             throws InterruptedException {
-        try (var traffic = new Traffic(node, kind, SharedNode.LARGE_TOPIC, 1_000)) {
+        traffic.resume();
+        try {
             // The window starts after the burst of one second that an idle user has saved.
             traffic.awaitBytes(QUOTA_BYTES * 3 / 2);
             long startNanos = System.nanoTime();
@@ -245,6 +259,8 @@ public final class TeamsBench {
             comparison.add(rate, Side.REFERENCE, QUOTA_BYTES / 1e6);
             comparison.add(rate, Side.SUBJECT, traffic.bytesPerSecond(windowMillis) / 1e6);
             return appends.millisSince(startNanos);
+        } finally {
+            traffic.pause();
         }
     }
 }

@@ -66,7 +66,8 @@ final class Traffic implements AutoCloseable {
         this.ended = CompletableFuture.runAsync(work, task -> new Thread(task, "traffic").start());
     }
 
-    void awaitBytes(long bytes) throws InterruptedException {
+    void awaitBytes(long further) throws InterruptedException {
+        long bytes = progress.bytes() + further;
         long startNanos = System.nanoTime();
         while (progress.bytes() < bytes) {
             if (ended.isDone() || System.nanoTime() - startNanos > START_NANOS_MAX) {
@@ -79,10 +80,10 @@ final class Traffic implements AutoCloseable {
 
     /** Measures from one reply to another, so that the size of the replies does not distort it. */
     double bytesPerSecond(long millis) throws InterruptedException {
-        awaitBytes(progress.bytes() + 1);
+        awaitBytes(1);
         Progress first = progress;
         Thread.sleep(millis);
-        awaitBytes(progress.bytes() + 1);
+        awaitBytes(1);
         Progress last = progress;
         return (last.bytes() - first.bytes()) * 1e9 / (last.nanos() - first.nanos());
     }
