@@ -147,6 +147,8 @@ import java.util.function.Consumer;
  *     damage; 0 scrubs only on request
  * @param scrubRate the maximum number of bytes per second that a scrub reads on this node, or eight
  *     times as many while nothing is appended
+ * @param objectStore the location of the history of tiered topics, as {@code s3://BUCKET/PREFIX} or
+ *     a directory that all nodes share, or empty to use the cluster's store if it has one
  */
 public record NodeOptions(
         int nodeId,
@@ -208,7 +210,8 @@ public record NodeOptions(
         String oidcUserClaim,
         String tlsPrincipalRules,
         long scrubIntervalMillis,
-        long scrubRate) {
+        long scrubRate,
+        String objectStore) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -275,6 +278,7 @@ public record NodeOptions(
                 listeners,
                 !oidcIssuer.isEmpty());
         OptionRules.checkZone(zone);
+        objectStore = OptionRules.objectStoreOf(objectStore);
         REBALANCE_RATE.check(rebalanceRate);
         NodeOption.COMPRESSION_RATE.check(compressionRate);
         OptionRules.checkScrub(scrubIntervalMillis, scrubRate);
@@ -395,7 +399,8 @@ public record NodeOptions(
                 (String) NodeOption.OIDC_USER_CLAIM.byDefault(),
                 (String) NodeOption.TLS_PRINCIPAL_RULES.byDefault(),
                 (long) NodeOption.SCRUB_INTERVAL_MILLIS.byDefault(),
-                (long) NodeOption.SCRUB_RATE.byDefault());
+                (long) NodeOption.SCRUB_RATE.byDefault(),
+                "");
     }
 
     /** Creates options in which everything after {@code bootstrap} has its default value. */
@@ -815,5 +820,6 @@ public record NodeOptions(
         public String tlsPrincipalRules;
         public long scrubIntervalMillis;
         public long scrubRate;
+        public String objectStore;
     }
 }

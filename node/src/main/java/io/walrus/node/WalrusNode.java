@@ -15,6 +15,7 @@ import io.walrus.node.assembly.NodeConsole;
 import io.walrus.node.assembly.NodeWiring;
 import io.walrus.node.assembly.StartFailure;
 import io.walrus.node.assembly.StartProblems;
+import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -397,5 +398,9 @@ public final class WalrusNode {
     /** Returns a report of what the node found and truncated when it opened its log. */
     public RecoveryReport recovery() {
         return wiring.store().recovery();
+    }
+
+    RemoteStore remote() {
+        return wiring.store().remote();
     }
 }

@@ -2,6 +2,7 @@ package io.walrus.node;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.NodeMemory;
 import java.nio.file.Path;
 import java.util.List;
@@ -88,6 +89,11 @@ public final class NodeFixture implements AutoCloseable {
     /** Stops a node without handing its topics over. */
     public static Future<Void> stopAtOnce(WalrusNode node) {
         return node.stopAtOnce();
+    }
+
+    /** Returns a started node's object store, which a test can {@link RemoteStore#wrap}. */
+    public static RemoteStore remoteOf(WalrusNode node) {
+        return node.remote();
     }
 
     public static NodeMemory memoryOf(WalrusNode node) {

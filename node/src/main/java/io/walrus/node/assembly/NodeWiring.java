@@ -49,6 +49,8 @@ import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.StorageVerticle;
 import io.walrus.node.storage.packed.PackOptions;
+import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.storage.remote.StoreThreads;
 import io.walrus.node.storage.write.LeasedWrites;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.storage.write.WriteGate;
@@ -64,11 +66,13 @@ import io.walrus.node.task.logging.LoggingBackend;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Verb;
 import io.walrus.wal.Wal;
+import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -82,6 +86,7 @@ public final class NodeWiring {
     private static final System.Logger LOG = System.getLogger(NodeWiring.class.getName());
     private static final long LEASE_SYNC_MILLIS = 100;
     private static final long READY_MILLIS_MAX = 60_000;
+    private static final long STORE_STOP_MILLIS_MAX = 1_000;
     private static final int PEER_CONNECTIONS_PER_LOOP = 2;
     private static final int PEER_CONNECT_MILLIS = 1_000;
 
@@ -93,6 +98,7 @@ public final class NodeWiring {
     private final LongSupplier clockNanos;
     private final WriteGate leasedWrites;
     private final NodeFolders folders;
+    private final StoreThreads storeThreads;
     private final NodeMemory memory;
     private final OutOfMemoryWatch outOfMemory;
     private final NodeParts parts;
@@ -144,6 +150,7 @@ public final class NodeWiring {
         this.quotas =
                 new Quotas(() -> metadata.view().access(), scheduler, clientConnections::throttled);
         this.folders = new NodeFolders(vertx, options);
+        this.storeThreads = new StoreThreads(options.nodeId());
         this.security = new SecurityFiles(options, this::secure, this::peerToken);
         this.access =
                 new AccessControl(
@@ -170,7 +177,7 @@ public final class NodeWiring {
         return security.start(vertx)
                 .compose(read -> folders.prepareLibraries())
                 .compose(prepared -> kafka.load())
-                .compose(loaded -> checkProtobuf())
+                .compose(loaded -> checkLibraries())
                 .compose(usable -> folders.check())
                 .compose(matching -> openStorage())
                 .compose(opened -> folders.adopt())
@@ -216,11 +223,12 @@ public final class NodeWiring {
         return security;
     }
 
-    /** The metadata member checks this too, but only after the log has been created. */
-    private Future<Void> checkProtobuf() {
+    /** The metadata member checks Protobuf too, but only after the log has been created. */
+    private Future<Void> checkLibraries() {
         return vertx.executeBlocking(
                 () -> {
                     HostLibraries.requireProtobufEarly();
+                    NodeEnvironment.checkStore(options.objectStore());
                     return null;
                 },
                 false);
@@ -241,6 +249,15 @@ public final class NodeWiring {
                         segment -> console.timed(plane().rollOver(segment)),
                         console.storageObserver(),
                         scheduler);
+
+        store.remote()
+                .connect(
+                        new RemoteStore.Setup(
+                                options.objectStore(),
+                                NodeEnvironment::openStore,
+                                storeThreads::of,
+                                () -> metadata.view(),
+                                new SecureRandom()));
         var verticle =
                 new StorageVerticle(
                         store,
@@ -600,10 +617,22 @@ public final class NodeWiring {
                 .eventually(listeners::release)
                 .eventually(kafka::close)
                 .eventually(() -> parts.stop(NodeParts.Stage.ROUTING))
+                .eventually(this::stopRemoteStore)
                 .eventually(this::stopAudit)
                 .eventually(this::stopMetadata)
                 .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
                 .andThen(stopped -> scheduler.close());
+    }
+
+    private Future<Void> stopRemoteStore() {
+        if (store != null) {
+            store.remote().close();
+        }
+        return Future.fromCompletionStage(
+                        scheduler.within(
+                                STORE_STOP_MILLIS_MAX, storeThreads.stop(), TimeoutException::new),
+                        vertx.getOrCreateContext())
+                .otherwiseEmpty();
     }
 
     private Future<Void> stopAudit() {

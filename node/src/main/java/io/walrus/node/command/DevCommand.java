@@ -99,6 +99,13 @@ final class DevCommand implements Callable<Integer> {
     private int kafkaPort = NodeOptions.NO_PORT;
 
     @Option(
+            names = "--object-store",
+            paramLabel = "LOCATION",
+            description =
+                    "Directory or s3://BUCKET/PREFIX for the history of tiered topics (default: none).")
+    private String objectStore;
+
+    @Option(
             names = "--no-prompt",
             description = "Do not open a prompt; run until Ctrl-C or SIGTERM.")
     private boolean noPrompt;
@@ -158,6 +165,9 @@ final class DevCommand implements Callable<Integer> {
                     fromEnvironment.applyTo(draft);
 
                     draft.kafkaPort = kafkaPort;
+                    if (objectStore != null) {
+                        draft.objectStore = objectStore;
+                    }
                     draft.httpPort = httpPort == 0 ? 0 : nextHttpPort.getAndIncrement();
                 });
     }

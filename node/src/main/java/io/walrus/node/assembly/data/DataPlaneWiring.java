@@ -93,6 +93,7 @@ import io.walrus.node.segment.retention.SegmentRemoval;
 import io.walrus.node.segment.retention.TopicSizes;
 import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.segment.scrub.Scrubber;
+import io.walrus.node.segment.tiering.StoreRegistration;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
@@ -441,7 +442,9 @@ public final class DataPlaneWiring {
                                 new CursorRepair(metadata, store.cursors(), dataPlane),
                                 rebalancer,
                                 packer,
-                                scrubber),
+                                scrubber,
+                                new StoreRegistration(
+                                        self.nodeId(), metadata, store.remote(), scheduler)),
                         new Maintenance.Requests(
                                 appends,
                                 waiters,

@@ -25,6 +25,7 @@ import io.walrus.node.segment.replica.SegmentPacker;
 import io.walrus.node.segment.replica.UnreplicatedSegments;
 import io.walrus.node.segment.retention.RetentionMonitor;
 import io.walrus.node.segment.scrub.Scrubber;
+import io.walrus.node.segment.tiering.StoreRegistration;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.Ticker;
@@ -65,7 +66,8 @@ public final class Maintenance {
             CursorRepair cursors,
             Rebalancer rebalancer,
             SegmentPacker packer,
-            Scrubber scrubber) {}
+            Scrubber scrubber,
+            StoreRegistration registration) {}
 
     /** The parts in which requests wait. */
     public record Requests(
@@ -129,6 +131,7 @@ public final class Maintenance {
         monitors.add(always(copies.monitor()::monitor));
 
         ticks.add(copies.unreplicated().ticker());
+        ticks.add(copies.registration().ticker());
         ticks.add(segments.transfer().ticker());
         ticks.add(requests.appends().ticker());
         ticks.add(requests.waiters().retryTicker());
@@ -198,6 +201,7 @@ public final class Maintenance {
         copies.monitor().onChange(change);
         copies.rebalancer().onChange(change);
         copies.packer().onChange(change);
+        copies.registration().onChange();
         requests.appends().onChange(change);
     }
 

@@ -366,6 +366,14 @@ public enum NodeOption {
                             8L << 20,
                             "Maximum amount of data per second that a scrub reads on this node, or eight times as much while nothing is appended")
                     .flag("SIZE", "--scrub-rate")),
+    OBJECT_STORE(
+            row(
+                            "objectStore",
+                            Kind.TEXT,
+                            "",
+                            "Location of the history of tiered topics: s3://BUCKET/PREFIX, or a directory that all nodes share")
+                    .unset("the cluster's store, if it has one")
+                    .flag("LOCATION", "--object-store")),
     SEGMENT_ENTRIES_MAX(
             row(
                             "segmentEntriesMax",

@@ -2,6 +2,7 @@ package io.walrus.node.assembly.options;
 
 import static io.walrus.node.assembly.options.NodeOption.MEMORY_BYTES_MAX;
 
+import io.walrus.internal.store.ObjectStores;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.ReadRule;
 import io.walrus.text.TimeSpan;
@@ -185,5 +186,10 @@ public final class OptionRules {
             throw new NumberFormatException();
         }
         return Duration.ofMillis(millis);
+    }
+
+    /** Returns the location of an object store as all nodes spell it, or an empty text for none. */
+    public static String objectStoreOf(String location) {
+        return location.isBlank() ? "" : ObjectStores.normalize(location.strip());
     }
 }

@@ -1,19 +1,24 @@
 package io.walrus.node.storage.remote;
 
 import io.walrus.internal.store.ObjectStore;
-import io.walrus.internal.store.StoreException;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.Tiering;
+import io.walrus.node.storage.remote.StoreWatch.Access;
 import java.io.IOException;
-import java.util.HashMap;
+import java.nio.file.FileSystemException;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /**
@@ -52,11 +57,30 @@ public final class RemoteStore {
             RandomGenerator random) {}
 
     private volatile Optional<Setup> setup = Optional.empty();
-    private volatile Optional<String> problem = Optional.empty();
-    private final Map<String, ObjectStore> opened = new HashMap<>();
+    private volatile boolean isClosed;
+    private final StoreWatch watch = new StoreWatch();
+    private final Map<String, ObjectStore> opened = new ConcurrentHashMap<>();
 
-    public void connect(Setup supplied) {
+    /** Uses the setup for all later calls. It waits for a store that is being opened. */
+    public synchronized void connect(Setup supplied) {
         setup = Optional.of(supplied);
+        closeStores();
+    }
+
+    /** Sends all later calls through a wrapper, such as one that injects faults. */
+    public synchronized void wrap(UnaryOperator<ObjectStore> wrapper) {
+        Setup old = setup.orElseThrow();
+        Opener wrapping = location -> wrapper.apply(old.opener().open(location));
+        setup =
+                Optional.of(
+                        new Setup(
+                                old.location(), wrapping, old.threads(), old.view(), old.random()));
+        opened.replaceAll((location, store) -> wrapper.apply(store));
+    }
+
+    /** Supplies the clock that times requests, and a listener for those that fail or are slow. */
+    public void watch(LongSupplier clockNanos, Runnable onFault) {
+        watch.start(clockNanos, onFault);
     }
 
     /** Returns the location that this node was started with. */
@@ -69,38 +93,148 @@ public final class RemoteStore {
         return HexFormat.of().toHexDigits(setup.orElseThrow().random().nextLong());
     }
 
-    /** Returns why the store cannot be used, if it cannot. */
+    /** Returns why the store cannot be used, if it is down, slow or refusing. */
     public Optional<String> problem() {
-        return problem;
+        return watch.problem();
     }
 
-    /** Runs work on the store that the metadata names. */
+    /** Returns why this node cannot delete garbage, which stops neither uploads nor reads. */
+    public Optional<String> deletionProblem() {
+        return watch.faultOf(Access.DELETE);
+    }
+
+    /** Returns the number of requests so far. An upload counts once, however many parts it has. */
+    public long requests() {
+        return watch.requests();
+    }
+
+    public long errors() {
+        return watch.errors();
+    }
+
+    /** Runs work on the store that the metadata names, as a {@link MarkedStore}. */
     public <T> CompletionStage<T> call(Lane lane, Call<T> call) {
-        return CompletableFuture.supplyAsync(
-                () -> run(call), setup.orElseThrow().threads().apply(lane));
+        return submit(lane, () -> call.on(marked(tiering())));
     }
 
-    private <T> T run(Call<T> call) {
+    /** Checks that a store answers, before the metadata names it. */
+    public CompletionStage<?> reach(String location, String owner) {
+        return submit(
+                Lane.READS,
+                () -> {
+                    ObjectStore store = open(location);
+                    return watch.request(Access.READ, () -> store.list(owner + "/"));
+                });
+    }
+
+    /**
+     * Creates the cluster's marker, provided that the store has that of its former owner, if any.
+     */
+    public CompletionStage<?> mark(Tiering tiering, Optional<String> formerOwner) {
+        return submit(
+                Lane.READS,
+                () -> {
+                    if (formerOwner.isPresent()) {
+                        marked(Tiering.at(tiering.location(), formerOwner.get())).requireMarker();
+                    }
+                    marked(tiering).createMarker();
+                    return true;
+                });
+    }
+
+    /** Brings {@link #problem} up to date. It does not queue behind uploads. */
+    public CompletionStage<?> probe() {
+        return submit(
+                Lane.READS,
+                () -> {
+                    Tiering tiering = tiering();
+                    if (tiering.garbage().isEmpty()) {
+                        watch.forget(Access.DELETE);
+                    }
+                    MarkedStore store = marked(tiering);
+                    store.requireMarker();
+                    if (watch.faultOf(Access.WRITE).isPresent()) {
+                        store.createMarker();
+                    }
+                    return true;
+                });
+    }
+
+    /** Fails all calls that have not begun, and closes the store. */
+    public void close() {
+        isClosed = true;
+        closeStores();
+    }
+
+    /** Returns the key of the object by which a cluster recognizes its store. */
+    public static String markerOf(String owner) {
+        return owner + "/cluster";
+    }
+
+    /** Returns the cause of a failed request. A file system's message may be only a path. */
+    public static String describe(Throwable failure) {
+        String message = failure.getMessage();
+        return message == null || failure instanceof FileSystemException
+                ? failure.toString()
+                : message;
+    }
+
+    private <T> CompletionStage<T> submit(Lane lane, StoreWatch.Request<T> work) {
         try {
-            T result = call.on(store());
-            problem = Optional.empty();
-            return result;
+            return CompletableFuture.supplyAsync(
+                    () -> run(work),
+                    setup.orElseThrow(RejectedExecutionException::new).threads().apply(lane));
+        } catch (RejectedExecutionException full) {
+            return CompletableFuture.failedFuture(
+                    new IOException(
+                            "this node cannot queue more requests to the object store; try again later"));
+        }
+    }
+
+    private <T> T run(StoreWatch.Request<T> work) {
+        if (isClosed) {
+            throw new CompletionException(new IOException("the node is stopping"));
+        }
+        try {
+            return work.send();
         } catch (IOException failure) {
-            if (!StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
-                problem = Optional.ofNullable(failure.getMessage());
-            }
             throw new CompletionException(failure);
         }
     }
 
-    /** The lock guards the opened stores. */
-    private synchronized ObjectStore store() throws IOException {
-        String location = setup.orElseThrow().view().get().tiering().orElseThrow().location();
+    private Tiering tiering() throws IOException {
+        return setup.orElseThrow()
+                .view()
+                .get()
+                .tiering()
+                .orElseThrow(() -> new IOException("the cluster has no object store"));
+    }
+
+    private MarkedStore marked(Tiering tiering) throws IOException {
+        return new MarkedStore(open(tiering.location()), tiering.owner(), watch);
+    }
+
+    /** The lock lets only one thread open a store. */
+    private synchronized ObjectStore open(String location) throws IOException {
         ObjectStore store = opened.get(location);
         if (store == null) {
-            store = setup.orElseThrow().opener().open(location);
+            store = watch.step(Access.READ, () -> setup.orElseThrow().opener().open(location));
             opened.put(location, store);
+            if (isClosed) {
+                closeStores();
+            }
         }
         return store;
+    }
+
+    private void closeStores() {
+        for (ObjectStore store : opened.values()) {
+            try {
+                store.close();
+            } catch (IOException ignored) {
+                // Everything that was committed is already durable.
+            }
+        }
+        opened.clear();
     }
 }

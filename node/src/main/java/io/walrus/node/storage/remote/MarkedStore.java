@@ -1,0 +1,142 @@
+package io.walrus.node.storage.remote;
+
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.StoreException;
+import io.walrus.node.storage.remote.StoreWatch.Access;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/**
+ * A store that is changed, and believed to lack an object, only while it has the cluster's marker.
+ * Otherwise, an unmounted directory or a wrong endpoint would take uploads that no other node can
+ * read, and would look like lost history.
+ */
+final class MarkedStore implements ObjectStore {
+    private static final byte[] MARKER =
+            "Walrus uses this store only while this object exists.\n"
+                    .getBytes(StandardCharsets.UTF_8);
+
+    private interface Action {
+        void run() throws IOException;
+    }
+
+    private final ObjectStore store;
+    private final String marker;
+    private final StoreWatch watch;
+
+    MarkedStore(ObjectStore store, String owner, StoreWatch watch) {
+        this.store = store;
+        this.marker = RemoteStore.markerOf(owner);
+        this.watch = watch;
+    }
+
+    void requireMarker() throws IOException {
+        watch.request(Access.READ, this::readMarker);
+    }
+
+    private byte[] readMarker() throws IOException {
+        try {
+            return store.read(marker, 0, 1);
+        } catch (IOException failure) {
+            if (StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
+                throw new StoreException(
+                        StoreException.Kind.REFUSED,
+                        "the cluster's marker object %s is not there; check that every node reaches the same bucket, or mounts the same directory"
+                                .formatted(marker));
+            }
+            throw failure;
+        }
+    }
+
+    /** If the marker exists, this tests the right to write without changing anything. */
+    void createMarker() throws IOException {
+        try {
+            watch.request(Access.WRITE, of(() -> store.create(marker, MARKER)));
+        } catch (IOException failure) {
+            if (!StoreException.is(StoreException.Kind.EXISTS, failure)) {
+                throw failure;
+            }
+        }
+    }
+
+    @Override
+    public byte[] read(String key, long position, int length) throws IOException {
+        try {
+            return readOnce(key, position, length);
+        } catch (IOException failure) {
+            if (!StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
+                throw failure;
+            }
+            // The directory may have been mounted between the read and the check of the marker.
+            return readOnce(key, position, length);
+        }
+    }
+
+    private byte[] readOnce(String key, long position, int length) throws IOException {
+        try {
+            return watch.request(Access.READ, () -> store.read(key, position, length));
+        } catch (IOException failure) {
+            if (StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
+                requireMarker();
+            }
+            throw failure;
+        }
+    }
+
+    @Override
+    public Upload create(String key) throws IOException {
+        requireMarker();
+        Upload upload = watch.step(Access.WRITE, () -> store.create(key));
+        return new Upload() {
+            @Override
+            public void write(byte[] bytes) throws IOException {
+                watch.step(Access.WRITE, of(() -> upload.write(bytes)));
+            }
+
+            @Override
+            public void commit() throws IOException {
+                watch.request(Access.WRITE, of(upload::commit));
+            }
+
+            @Override
+            public void close() throws IOException {
+                watch.step(Access.WRITE, of(upload::close));
+            }
+        };
+    }
+
+    @Override
+    public void replace(String key, byte[] bytes) throws IOException {
+        requireMarker();
+        watch.request(Access.WRITE, of(() -> store.replace(key, bytes)));
+    }
+
+    @Override
+    public List<Item> list(String prefix) throws IOException {
+        requireMarker();
+        return watch.request(Access.READ, () -> store.list(prefix));
+    }
+
+    @Override
+    public void delete(String key) throws IOException {
+        requireMarker();
+        watch.request(Access.DELETE, of(() -> store.delete(key)));
+    }
+
+    /** Does nothing, because all calls share the underlying store. */
+    @Override
+    public void close() {}
+
+    @Override
+    public String toString() {
+        return store.toString();
+    }
+
+    private static StoreWatch.Request<Boolean> of(Action action) {
+        return () -> {
+            action.run();
+            return true;
+        };
+    }
+}

@@ -1,0 +1,51 @@
+package io.walrus.node.segment.tiering;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.walrus.internal.store.StoreException;
+import io.walrus.node.NodeFixture;
+import io.walrus.node.storage.remote.RemoteStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ObjectStoreOptionTest {
+    @Test
+    void nodeUsesItsStoreOnlyWhileItSeesTheMarker(@TempDir Path dir) throws IOException {
+        Path store = dir.resolve("store");
+        try (var fixture =
+                NodeFixture.start(
+                        dir.resolve("node"), draft -> draft.objectStore = store.toString())) {
+            RemoteStore remote = NodeFixture.remoteOf(fixture.node());
+            await().until(() -> isNotFound(remote));
+
+            Files.move(store, dir.resolve("unmounted"));
+            Files.createDirectory(store);
+            assertThat(isNotFound(remote)).isFalse();
+            assertThatThrownBy(
+                            remote.call(RemoteStore.Lane.BACKGROUND, objects -> objects.create("a"))
+                                            .toCompletableFuture()
+                                    ::join)
+                    .hasMessageContaining("marker");
+            await().until(() -> remote.problem().orElse("").contains("marker"));
+            assertThat(store).isEmptyDirectory();
+
+            Files.delete(store);
+            Files.move(dir.resolve("unmounted"), store);
+            await().until(() -> remote.problem().isEmpty());
+        }
+    }
+
+    private static boolean isNotFound(RemoteStore remote) {
+        return remote.call(RemoteStore.Lane.READS, objects -> objects.read("a"))
+                .handle(
+                        (bytes, failure) ->
+                                StoreException.is(StoreException.Kind.NOT_FOUND, failure))
+                .toCompletableFuture()
+                .join();
+    }
+}
