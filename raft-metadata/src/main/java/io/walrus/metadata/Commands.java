@@ -33,6 +33,9 @@ final class Commands {
     private Commands() {}
 
     static Transition apply(ClusterMetadata state, MetadataCommand command) {
+        if (command instanceof FoldCommand fold) {
+            return FoldCommands.apply(state, fold);
+        }
         return command instanceof TieringCommand it
                 ? TieringCommands.apply(state, it)
                 : TieringCommands.withExpired(state, command, bySubject(state, command));

@@ -12,7 +12,8 @@ import java.util.List;
  *
  * @param generation the pass that wrote the segment, above 0. All replicas hold the same one
  * @param records the number of remaining entries, including the tombstones
- * @param tombstones the number of remaining records without a value
+ * @param tombstones the number of remaining records without a value; only an upper bound after a
+ *     {@link FoldCommand}
  * @param parts the original segments that still have places, in order; the first starts at 0
  * @param isMergeOnly whether the segments were merged without compaction, so that every committed
  *     record and every part remains. It requires {@link FeatureLevel#SAFEGUARDS}

@@ -73,13 +73,7 @@ final class CompactionCommands {
         if (!passes.isRunning() || passes.generation() != command.generation()) {
             return otherPass(state, command.generation(), passes);
         }
-        List<SegmentMetadata> inputs =
-                topic.segments().stream()
-                        // The next segment takes its number and its epoch from the last one.
-                        .limit(topic.segments().size() - 1)
-                        .dropWhile(segment -> segment.number() < number)
-                        .limit(command.inputs().size())
-                        .toList();
+        List<SegmentMetadata> inputs = runOf(topic, number, command.inputs().size());
         Optional<Transition> refusal =
                 checkInputs(state, inputs, command)
                         .or(() -> checkOutput(state, inputs, command.compacted()))
@@ -101,12 +95,24 @@ final class CompactionCommands {
             if (segment.number() < number) {
                 segments.add(mayDropTombstones ? outdated(segment, passes) : segment);
             } else if (segment.number() == number) {
-                segments.add(merged(inputs, command));
+                segments.add(
+                        merged(inputs, command.holders(), command.size())
+                                .withCompacted(command.compacted()));
             } else if (segment.number() > inputs.get(inputs.size() - 1).number()) {
                 segments.add(segment);
             }
         }
         return Commands.changed(state.withTopic(topic.withCompactedSegments(segments)));
+    }
+
+    /** Returns up to this many neighbours that may be replaced, from a number on. */
+    static List<SegmentMetadata> runOf(TopicMetadata topic, int number, int count) {
+        return topic.segments().stream()
+                // The next segment takes its number and its epoch from the last one.
+                .limit(topic.segments().size() - 1)
+                .dropWhile(segment -> segment.number() < number)
+                .limit(count)
+                .toList();
     }
 
     private static Optional<Transition> checkInputs(
@@ -139,7 +145,7 @@ final class CompactionCommands {
     }
 
     /** A merge may drop only markers and aborted records. */
-    private static Optional<Transition> checkMerge(
+    static Optional<Transition> checkMerge(
             ClusterMetadata state,
             TopicMetadata topic,
             List<SegmentMetadata> inputs,
@@ -182,22 +188,22 @@ final class CompactionCommands {
      * The first input gives its epoch, so that a Kafka consumer that has seen a later one finds no
      * truncation.
      */
-    private static SegmentMetadata merged(List<SegmentMetadata> inputs, PublishCompacted command) {
+    static SegmentMetadata merged(
+            List<SegmentMetadata> inputs, List<Replica> holders, SegmentSize size) {
         long count = inputs.stream().mapToLong(input -> input.count().orElseThrow()).sum();
         LongSummaryStatistics times =
                 inputs.stream()
-                        .map(input -> input.size().orElse(command.size()))
+                        .map(input -> input.size().orElse(size))
                         .flatMapToLong(one -> LongStream.of(one.oldestMillis(), one.newestMillis()))
                         .filter(millis -> millis != 0)
                         .summaryStatistics();
-        long bytes = command.size().bytes();
+        long bytes = size.bytes();
         return inputs.get(0)
-                .sealed(count, command.holders())
+                .sealed(count, holders)
                 .withSize(
                         times.getCount() == 0
                                 ? new SegmentSize(count, bytes, 0, 0)
-                                : new SegmentSize(count, bytes, times.getMin(), times.getMax()))
-                .withCompacted(command.compacted());
+                                : new SegmentSize(count, bytes, times.getMin(), times.getMax()));
     }
 
     private static boolean mayHaveTombstones(SegmentMetadata segment) {

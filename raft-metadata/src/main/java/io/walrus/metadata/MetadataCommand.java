@@ -23,6 +23,7 @@ public sealed interface MetadataCommand
                 MetadataCommand.OfRecords,
                 MetadataCommand.OfLaterLevels,
                 ChangeAccess,
+                FoldCommand,
                 TieringCommand,
                 RestoreCommand {
 

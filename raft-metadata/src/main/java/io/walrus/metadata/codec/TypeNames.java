@@ -10,6 +10,7 @@ import io.walrus.metadata.CompactionCommand;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.DelegationCommand;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.InGeneration;
 import io.walrus.metadata.KafkaAddress;
@@ -119,6 +120,8 @@ final class TypeNames {
         @JsonSubTypes.Type(value = TieringCommand.ForgetObjects.class, name = "forget-objects"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = SetListeners.class, name = "set-listeners"),
+        @JsonSubTypes.Type(value = FoldCommand.Fold.class, name = "fold"),
+        @JsonSubTypes.Type(value = FoldCommand.Unfold.class, name = "unfold"),
         @JsonSubTypes.Type(value = UseSegment.class, name = "use-segment"),
         @JsonSubTypes.Type(value = OpenSegmentsCommand.UseSegments.class, name = "use-segments"),
         @JsonSubTypes.Type(value = OpenSegmentsCommand.TakeOver.class, name = "take-over"),

@@ -1,0 +1,127 @@
+package io.walrus.metadata;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Joins offloaded segments into one whose copy is a manifest, or divides such a segment again. The
+ * objects with the entries, which are its <em>pieces</em>, stay as they are.
+ *
+ * <p>The new segments are {@linkplain Compacted#isMergeOnly merged} ones, and take the partition's
+ * next generation. Both commands are therefore refused during a pass of compaction.
+ */
+public sealed interface FoldCommand extends MetadataCommand {
+    /** Returns the folded segment, which has the number of its first piece. */
+    SegmentId segment();
+
+    /** Returns the key of its manifest. */
+    String key();
+
+    @Override
+    default Optional<String> about() {
+        return Optional.of(segment().topic());
+    }
+
+    @Override
+    default int featureLevel() {
+        return FeatureLevel.SAFEGUARDS;
+    }
+
+    /**
+     * Publishes the upload of a manifest. It is refused if that was abandoned, or an input has
+     * changed.
+     *
+     * @param inputs the replaced segments, in order and without a gap
+     * @param copies the result of {@link #copyOf} for each input that is not empty
+     */
+    record Fold(
+            SegmentId segment,
+            String key,
+            int manifestBytes,
+            List<CompactionCommand.Input> inputs,
+            List<RemoteCopy> copies)
+            implements FoldCommand {
+        public Fold {
+            Objects.requireNonNull(segment, "segment");
+            Objects.requireNonNull(key, "key");
+            inputs = List.copyOf(inputs);
+            copies = List.copyOf(copies);
+            if (inputs.isEmpty()) {
+                throw new IllegalArgumentException("a folded segment must have an input");
+            }
+        }
+
+        /**
+         * Returns the command for a run of segments as they are in this state of their partition.
+         */
+        public static Fold of(
+                TopicMetadata topic, List<SegmentMetadata> run, String key, int manifestBytes) {
+            return new Fold(
+                    new SegmentId(topic.name(), run.get(0).number()),
+                    key,
+                    manifestBytes,
+                    run.stream().map(CompactionCommand.Input::of).toList(),
+                    FoldCommands.copiesOf(topic, run));
+        }
+
+        /** Returns whether a segment can be an input. The first input must also have entries. */
+        public static boolean accepts(TopicMetadata topic, SegmentMetadata segment) {
+            return segment.endOffset().isPresent()
+                    && segment.loss() == Loss.NONE
+                    && !segment.isCleaned()
+                    && topic.isStable(segment.number())
+                    && (segment.isSealedEmpty()
+                            ? segment.remote().isEmpty()
+                            : segment.isOffloaded() && segment.isUploaded());
+        }
+
+        /**
+         * Returns an input's copy, with the aborted transactions that the checkpoint will forget.
+         */
+        public static RemoteCopy copyOf(TopicMetadata topic, SegmentMetadata input) {
+            RemoteCopy copy = input.remote().orElseThrow();
+            if (input.generation() > 0) {
+                return copy;
+            }
+            List<Long> aborted =
+                    topic.transactions().stream()
+                            .flatMap(known -> known.aborted().stream())
+                            .filter(
+                                    one ->
+                                            one.first() <= input.number()
+                                                    && input.number() < one.end())
+                            .map(TransactionCheckpoint.Aborted::transaction)
+                            .toList();
+            return new RemoteCopy(
+                    copy.key(),
+                    copy.isManifest(),
+                    copy.bytes(),
+                    copy.tailBytes(),
+                    copy.records(),
+                    copy.timestampMillisMax(),
+                    aborted,
+                    copy.isMissing());
+        }
+    }
+
+    /**
+     * Replaces a folded segment that is marked as missing with an intact one for each piece, so
+     * that readers can mark only the bad pieces. Like the return of a replica, this ends a loss.
+     */
+    record Unfold(SegmentId segment, String key, List<Output> outputs) implements FoldCommand {
+        public Unfold {
+            Objects.requireNonNull(segment, "segment");
+            Objects.requireNonNull(key, "key");
+            outputs = List.copyOf(outputs);
+        }
+    }
+
+    /** A segment that results from unfolding. It has all parts up to the next one's number. */
+    record Output(int number, SegmentSize size, RemoteCopy copy) {
+        public Output {
+            Objects.requireNonNull(size, "size");
+            Objects.requireNonNull(copy, "copy");
+        }
+    }
+}

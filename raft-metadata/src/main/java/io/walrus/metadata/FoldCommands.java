@@ -1,0 +1,210 @@
+package io.walrus.metadata;
+
+import io.walrus.metadata.ClusterMetadata.Transition;
+import io.walrus.metadata.FoldCommand.Fold;
+import io.walrus.metadata.FoldCommand.Output;
+import io.walrus.metadata.FoldCommand.Unfold;
+import io.walrus.metadata.Tiering.Garbage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The rules of each {@link FoldCommand}. A replaced manifest expires, but its pieces never do. */
+final class FoldCommands {
+    private FoldCommands() {}
+
+    static Transition apply(ClusterMetadata state, FoldCommand command) {
+        TopicMetadata topic = state.topic(command.segment().topic()).orElse(null);
+        if (topic == null) {
+            return TopicCommands.gone(state, command.segment().topic());
+        }
+        Optional<SegmentMetadata> folded =
+                topic.segment(command.segment().number())
+                        .filter(
+                                one ->
+                                        one.remote()
+                                                .map(RemoteCopy::key)
+                                                .equals(Optional.of(command.key())));
+        if (command instanceof Fold && folded.isPresent()) {
+            return Commands.unchanged(state);
+        }
+        if (passesOf(topic).isRunning()) {
+            return wrongState(state, "no running pass", "pass " + passesOf(topic).generation());
+        }
+        if (command instanceof Fold fold) {
+            return fold(state, topic, fold);
+        }
+        return folded.filter(one -> one.isOffloaded() && !one.isUploaded() && one.isMergeOnly())
+                .filter(one -> one.remote().orElseThrow().isManifest())
+                .map(one -> unfold(state, topic, one, ((Unfold) command).outputs()))
+                .orElseGet(
+                        () ->
+                                wrongState(
+                                        state,
+                                        "a missing segment with the manifest " + command.key(),
+                                        "none"));
+    }
+
+    private static Transition fold(ClusterMetadata state, TopicMetadata topic, Fold command) {
+        if (state.tiering()
+                .map(tiering -> tiering.uploads().get(command.key()))
+                .filter(
+                        upload ->
+                                upload.topicId() == topic.id()
+                                        && upload.segment().equals(command.segment()))
+                .isEmpty()) {
+            return wrongState(state, "a running upload of " + command.key(), "none");
+        }
+        List<SegmentMetadata> inputs =
+                CompactionCommands.runOf(
+                        topic, command.segment().number(), command.inputs().size());
+        if (inputs.isEmpty()
+                || inputs.get(0).isSealedEmpty()
+                || !inputs.stream().allMatch(input -> Fold.accepts(topic, input))
+                || !command.equals(
+                        Fold.of(topic, inputs, command.key(), command.manifestBytes()))) {
+            return wrongState(
+                    state,
+                    "the offloaded segments that " + command.key() + " lists",
+                    "changed ones");
+        }
+        long bytes =
+                inputs.stream()
+                        .flatMap(input -> input.size().stream())
+                        .mapToLong(SegmentSize::bytes)
+                        .sum();
+        SegmentMetadata merged =
+                CompactionCommands.merged(inputs, List.of(), new SegmentSize(0, bytes, 0, 0));
+        long count = merged.count().orElseThrow();
+        RemoteCopy manifest = manifestOf(command);
+        if (count > Compacted.PART_OFFSETS_MAX || !fits(manifest, count)) {
+            return Commands.refused(
+                    state,
+                    RefusalCode.WRONG_COUNT,
+                    "fewer than 2^31 offsets, and no more records",
+                    count + " and " + manifest.records());
+        }
+        Compacted output = mergeOnly(topic, manifest, Compacted.allPartsOf(inputs));
+        ClusterMetadata published =
+                state.withTiering(state.tiering().orElseThrow().withoutUpload(command.key()));
+        return CompactionCommands.checkMerge(state, topic, inputs, output)
+                .orElseGet(
+                        () ->
+                                replace(
+                                        published,
+                                        topic,
+                                        inputs,
+                                        List.of(
+                                                merged.withCompacted(output)
+                                                        .withRemote(manifest))));
+    }
+
+    static List<RemoteCopy> copiesOf(TopicMetadata topic, List<SegmentMetadata> inputs) {
+        return inputs.stream()
+                .filter(input -> !input.isSealedEmpty())
+                .map(input -> Fold.copyOf(topic, input))
+                .toList();
+    }
+
+    private static RemoteCopy manifestOf(Fold command) {
+        List<RemoteCopy> copies = command.copies();
+        return new RemoteCopy(
+                command.key(),
+                true,
+                copies.stream().mapToLong(RemoteCopy::bytes).sum(),
+                command.manifestBytes(),
+                copies.stream().mapToLong(RemoteCopy::records).sum(),
+                copies.stream().mapToLong(RemoteCopy::timestampMillisMax).max().orElseThrow(),
+                List.of(),
+                false);
+    }
+
+    private static Transition unfold(
+            ClusterMetadata state,
+            TopicMetadata topic,
+            SegmentMetadata folded,
+            List<Output> outputs) {
+        List<SegmentMetadata> originals = folded.withLoss(Loss.NONE).split().toList();
+        var segments = new ArrayList<SegmentMetadata>();
+        int start = 0;
+        for (int at = 0; at < outputs.size(); at++) {
+            Output output = outputs.get(at);
+            int end =
+                    at + 1 < outputs.size()
+                            ? outputs.get(at + 1).number() - folded.number()
+                            : originals.size();
+            if (output.number() != folded.number() + start
+                    || end <= start
+                    || end > originals.size()) {
+                return otherPieces(state, folded);
+            }
+            List<SegmentMetadata> parts = originals.subList(start, end);
+            SegmentMetadata merged = CompactionCommands.merged(parts, List.of(), output.size());
+            long count = merged.count().orElseThrow();
+            if (count != output.size().entries() || !fits(output.copy(), count)) {
+                return otherPieces(state, folded);
+            }
+            segments.add(
+                    merged.withCompacted(
+                                    mergeOnly(topic, output.copy(), Compacted.allPartsOf(parts)))
+                            .withRemote(output.copy()));
+            start = end;
+        }
+        return !segments.isEmpty()
+                        && segments.stream().mapToLong(SegmentMetadata::records).sum()
+                                == folded.records()
+                ? replace(state, topic, List.of(folded), segments)
+                : otherPieces(state, folded);
+    }
+
+    /**
+     * Nobody has counted the tombstones, and a later compaction must not assume that there are
+     * none.
+     */
+    private static Compacted mergeOnly(
+            TopicMetadata topic, RemoteCopy copy, List<Compacted.Part> parts) {
+        return new Compacted(
+                passesOf(topic).generation() + 1, copy.records(), copy.records(), parts, true);
+    }
+
+    private static Transition replace(
+            ClusterMetadata state,
+            TopicMetadata topic,
+            List<SegmentMetadata> inputs,
+            List<SegmentMetadata> outputs) {
+        var segments = new ArrayList<>(topic.segments());
+        int at = topic.indexUpTo(inputs.get(0).number());
+        segments.subList(at, at + inputs.size()).clear();
+        segments.addAll(at, outputs);
+        Tiering tiering = state.tiering().orElseThrow();
+        for (SegmentMetadata input : inputs) {
+            if (input.remote().filter(RemoteCopy::isManifest).isPresent()) {
+                tiering = tiering.withGarbage(input.remote().orElseThrow().key(), Garbage.EXPIRED);
+            }
+        }
+        return Commands.changed(
+                state.withTiering(tiering)
+                        .withTopic(
+                                CompactionCommands.stopped(topic.withCompactedSegments(segments))));
+    }
+
+    private static boolean fits(RemoteCopy copy, long count) {
+        return 0 <= copy.records() && copy.records() <= count;
+    }
+
+    private static CompactionState passesOf(TopicMetadata topic) {
+        return topic.compaction().orElse(CompactionState.NONE);
+    }
+
+    private static Transition otherPieces(ClusterMetadata state, SegmentMetadata folded) {
+        return Commands.refused(
+                state,
+                RefusalCode.WRONG_COUNT,
+                "pieces with exactly the entries of segment " + folded.number(),
+                "others");
+    }
+
+    private static Transition wrongState(ClusterMetadata state, String expected, String found) {
+        return Commands.refused(state, RefusalCode.WRONG_STATE, expected, found);
+    }
+}
