@@ -121,6 +121,7 @@ final class CompactionCommands {
                 inputs.stream()
                         .filter(input -> input.endOffset().isPresent() && !input.isGivenUp())
                         .filter(input -> input.generation() < command.generation())
+                        .filter(input -> input.remote().isEmpty())
                         .map(Input::of)
                         .toList();
         return found.equals(command.inputs())

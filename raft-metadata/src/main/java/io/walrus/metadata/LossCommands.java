@@ -47,6 +47,9 @@ final class LossCommands {
         if (segment == null || !segment.isLost(state) || segment.loss() == Loss.SKIPPED) {
             return topic;
         }
+        if (segment.remote().filter(RemoteCopy::awaitsUnfolding).isPresent()) {
+            return topic;
+        }
         if (!segment.holders(state).isEmpty()) {
             return SegmentCommands.replaced(topic, segment.withLoss(Loss.TAIL), topic.cursor());
         }

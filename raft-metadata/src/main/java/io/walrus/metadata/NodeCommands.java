@@ -52,10 +52,12 @@ final class NodeCommands {
                 before != null
                         && before.storeId().equals(node.storeId())
                         && before.boot() == node.boot();
-        return Commands.changed(
+        ClusterMetadata next =
                 state.withNodes(
                         ClusterMetadata.with(state.nodes(), node.id(), node),
-                        isSameBoot ? state.draining() : state.drainingWithout(node.id())));
+                        isSameBoot ? state.draining() : state.drainingWithout(node.id()));
+        boolean replacesStore = before != null && !before.storeId().equals(node.storeId());
+        return Commands.changed(replacesStore ? TieringCommands.afterStoreLeft(next) : next);
     }
 
     static Transition drain(ClusterMetadata state, DrainNode command) {
@@ -194,7 +196,8 @@ final class NodeCommands {
                         .withKafkaAddress(node.id(), Optional.empty())
                         .withListeners(node.id(), Map.of())
                         .withTraits(node.id(), NodeTraits.NONE);
-        return Commands.changed(LossCommands.afterRemoval(state, node, next));
+        return Commands.changed(
+                LossCommands.afterRemoval(state, node, TieringCommands.afterStoreLeft(next)));
     }
 
     private static Optional<SegmentId> segmentThat(

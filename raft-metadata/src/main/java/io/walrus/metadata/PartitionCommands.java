@@ -140,6 +140,10 @@ final class PartitionCommands {
             return Commands.refused(
                     state, RefusalCode.TOO_MANY_SETTINGS, TopicSettings.RULE, excess.get());
         }
+        Optional<Transition> conflict = TieringCommands.checkSettings(state, topic, settings);
+        if (conflict.isPresent()) {
+            return conflict.get();
+        }
         return settings.equals(topic.settings())
                 ? Commands.unchanged(state)
                 : Commands.changed(

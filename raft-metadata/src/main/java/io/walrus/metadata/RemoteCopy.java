@@ -16,6 +16,7 @@ import java.util.Objects;
  * @param aborted the aborted transactions that have no marker in the object. Folding copies them
  *     here from the {@link TransactionCheckpoint}, which then forgets them
  * @param isMissing whether a working store was found to lack the object, or to have damaged it
+ * @param isManifestLost whether that applies to a manifest itself, and not just to a piece
  */
 public record RemoteCopy(
         String key,
@@ -25,10 +26,33 @@ public record RemoteCopy(
         long records,
         long timestampMillisMax,
         List<Long> aborted,
-        boolean isMissing) {
+        boolean isMissing,
+        boolean isManifestLost) {
     public RemoteCopy {
         Objects.requireNonNull(key, "key");
         aborted = List.copyOf(aborted);
+    }
+
+    /** Describes an object, or a manifest that is not known to be lost. */
+    public RemoteCopy(
+            String key,
+            boolean isManifest,
+            long bytes,
+            int tailBytes,
+            long records,
+            long timestampMillisMax,
+            List<Long> aborted,
+            boolean isMissing) {
+        this(
+                key,
+                isManifest,
+                bytes,
+                tailBytes,
+                records,
+                timestampMillisMax,
+                aborted,
+                isMissing,
+                false);
     }
 
     /** Describes an object that has just been uploaded. */
@@ -38,8 +62,32 @@ public record RemoteCopy(
                 key, false, bytes, tailBytes, records, timestampMillisMax, List.of(), false);
     }
 
+    /**
+     * Returns whether some pieces may be intact, so that the segment must not be skipped or given
+     * up as a whole.
+     */
+    public boolean awaitsUnfolding() {
+        return isManifest && isMissing && !isManifestLost;
+    }
+
     RemoteCopy withMissing(boolean missing) {
+        return with(missing, missing && isManifestLost);
+    }
+
+    RemoteCopy withManifestLost() {
+        return with(true, isManifest);
+    }
+
+    private RemoteCopy with(boolean missing, boolean manifestLost) {
         return new RemoteCopy(
-                key, isManifest, bytes, tailBytes, records, timestampMillisMax, aborted, missing);
+                key,
+                isManifest,
+                bytes,
+                tailBytes,
+                records,
+                timestampMillisMax,
+                aborted,
+                missing,
+                manifestLost);
     }
 }

@@ -89,6 +89,14 @@ final class RestoreCommands {
                     "a name and an id that the restore has reserved",
                     "%s with id %d".formatted(part.name(), part.id()));
         }
+        // Two segments must never name the same object, because either would expire it.
+        if (TieringCommands.hasCopies(List.of(part))) {
+            return Commands.refused(
+                    state,
+                    RefusalCode.WRONG_STATE,
+                    "only local segments",
+                    "a copy in an object store");
+        }
         var segments = new ArrayList<SegmentMetadata>();
         TopicMetadata before = staged.get(part.name());
         if (before != null) {

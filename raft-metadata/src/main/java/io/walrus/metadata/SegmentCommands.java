@@ -412,6 +412,11 @@ final class SegmentCommands {
         if (segment.isAt(replica.node(), replica.storeId()) == command.holds()) {
             return Commands.unchanged(state);
         }
+        // Nodes may already be deleting their copies.
+        if (segment.isOffloaded() && segment.isUploaded()) {
+            return Commands.refused(
+                    state, RefusalCode.WRONG_STATE, "a segment with replicas", "an offloaded one");
+        }
         if (command.holds() && !replica.isIn(state)) {
             return Commands.refused(
                     state, RefusalCode.STORE_MISMATCH, replica, state.node(replica.node()));

@@ -1,8 +1,11 @@
 package io.walrus.metadata;
 
+import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /**
  * The cluster's object store, and the keys in it that no segment names.
@@ -11,16 +14,20 @@ import java.util.SortedMap;
  * between, it is exactly one of these: an upload, a segment's copy, or garbage.
  *
  * @param location a directory, or {@code s3://BUCKET/PREFIX}
- * @param owner the random name with which this cluster's keys begin. No other key is ever written
- *     or deleted, so clusters can share a location
+ * @param owner the random name with which this cluster's keys begin. It writes no other key, so
+ *     clusters can share a location
  * @param uploads the objects that are being written, by key
  * @param garbage the objects that may be deleted, by key
+ * @param formerOwners the owners of the clusters from which this one was recovered
+ * @param hasAdopted whether an operator has allowed this cluster to delete their objects too
  */
 public record Tiering(
         String location,
         String owner,
         SortedMap<String, Upload> uploads,
-        SortedMap<String, Garbage> garbage) {
+        SortedMap<String, Garbage> garbage,
+        List<String> formerOwners,
+        boolean hasAdopted) {
     /** The node that is writing an object, and the segment for which it does so. */
     public record Upload(int nodeId, long boot, SegmentId segment, long topicId, long generation) {}
 
@@ -42,17 +49,54 @@ public record Tiering(
         Objects.requireNonNull(owner, "owner");
         uploads = ClusterMetadata.shared(uploads);
         garbage = ClusterMetadata.shared(garbage);
+        formerOwners = List.copyOf(formerOwners);
     }
 
     /** Returns the state of a store to which the cluster has written nothing. */
     public static Tiering at(String location, String owner) {
         return new Tiering(
-                location, owner, Collections.emptySortedMap(), Collections.emptySortedMap());
+                location,
+                owner,
+                Collections.emptySortedMap(),
+                Collections.emptySortedMap(),
+                List.of(),
+                false);
     }
 
-    /** Returns whether the cluster may write or delete a key. */
+    /** Returns whether the cluster may delete a key once it is garbage. */
     public boolean owns(String key) {
+        return isBelow(owner, key)
+                || (hasAdopted && formerOwners.stream().anyMatch(former -> isBelow(former, key)));
+    }
+
+    /** Returns the state for a recovered cluster, which can publish none of the running uploads. */
+    public Tiering inheritedBy(String newOwner, boolean adopts) {
+        Tiering ended = abandoned(uploads.keySet());
+        return new Tiering(
+                location,
+                newOwner,
+                ended.uploads,
+                ended.garbage,
+                Stream.concat(formerOwners.stream(), Stream.of(owner)).toList(),
+                adopts);
+    }
+
+    boolean mayWrite(String key) {
+        return isBelow(owner, key) && !uploads.containsKey(key) && !garbage.containsKey(key);
+    }
+
+    private static boolean isBelow(String owner, String key) {
         return key.startsWith(owner + "/");
+    }
+
+    Tiering abandoned(Collection<String> keys) {
+        Tiering next = this;
+        for (String key : keys) {
+            if (uploads.containsKey(key)) {
+                next = next.withoutUpload(key).withGarbage(key, Garbage.ABANDONED);
+            }
+        }
+        return next;
     }
 
     Tiering withUpload(String key, Upload upload) {
@@ -73,6 +117,6 @@ public record Tiering(
 
     private Tiering with(
             SortedMap<String, Upload> nextUploads, SortedMap<String, Garbage> nextGarbage) {
-        return new Tiering(location, owner, nextUploads, nextGarbage);
+        return new Tiering(location, owner, nextUploads, nextGarbage, formerOwners, hasAdopted);
     }
 }

@@ -70,7 +70,15 @@ public sealed interface TieringCommand extends MetadataCommand {
     /** Records that a copy is missing or damaged, or that it is back, which also ends a loss. */
     record MarkCopy(SegmentId segment, String key, boolean isMissing) implements OfCopy {}
 
-    /** Forgets garbage whose objects have been deleted. */
+    /**
+     * Records that a manifest itself is missing or damaged, so that its segment may be given up.
+     */
+    record MarkManifestLost(SegmentId segment, String key) implements OfCopy {}
+
+    /**
+     * Forgets garbage whose objects have been deleted. It ignores keys that the cluster does not
+     * own.
+     */
     record ForgetObjects(List<String> keys) implements TieringCommand {
         public ForgetObjects {
             keys = List.copyOf(keys);

@@ -3,7 +3,9 @@ package io.walrus.metadata;
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.Tiering.Garbage;
 import io.walrus.metadata.Tiering.Upload;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -28,14 +30,12 @@ final class TieringCommands {
             return onCopy(state, tiering, ofCopy);
         }
         if (command instanceof TieringCommand.AbandonUploads abandon) {
-            for (String key : abandon.keys()) {
-                if (tiering.uploads().containsKey(key)) {
-                    tiering = tiering.withoutUpload(key).withGarbage(key, Garbage.ABANDONED);
-                }
-            }
+            tiering = tiering.abandoned(abandon.keys());
         } else if (command instanceof TieringCommand.ForgetObjects forget) {
             for (String key : forget.keys()) {
-                tiering = tiering.withoutGarbage(key);
+                if (tiering.owns(key)) {
+                    tiering = tiering.withoutGarbage(key);
+                }
             }
         }
         return Commands.changed(state.withTiering(tiering));
@@ -49,8 +49,7 @@ final class TieringCommands {
         if (old != null
                 && (!old.uploads().isEmpty()
                         || !old.garbage().isEmpty()
-                        || state.topics().values().stream()
-                                .anyMatch(topic -> copiesOf(topic).findAny().isPresent()))) {
+                        || hasCopies(state.topics().values()))) {
             return wrongState(
                     state, "the cluster's object store " + old.location(), command.location());
         }
@@ -68,10 +67,7 @@ final class TieringCommands {
         if (segment.isEmpty()) {
             return wrongState(state, "a sealed segment of a tiered topic", upload.segment());
         }
-        if (!tiering.owns(key)
-                || tiering.uploads().containsKey(key)
-                || tiering.garbage().containsKey(key)
-                || hasKey(segment.get(), key)) {
+        if (!tiering.mayWrite(key) || hasKey(segment.get(), key)) {
             return wrongState(state, "a new key below " + tiering.owner(), key);
         }
         // The upload for an offloaded segment is the manifest of a run that begins with it.
@@ -114,17 +110,21 @@ final class TieringCommands {
         if (segment == null) {
             return wrongState(state, "a segment with the copy " + command.key(), "none");
         }
+        RemoteCopy copy = segment.remote().orElseThrow();
+        if (command instanceof TieringCommand.MarkManifestLost) {
+            return replace(state, command.segment(), segment.withRemote(copy.withManifestLost()));
+        }
         if (command instanceof TieringCommand.MarkCopy mark) {
-            SegmentMetadata marked =
-                    segment.withRemote(
-                            segment.remote().orElseThrow().withMissing(mark.isMissing()));
+            SegmentMetadata marked = segment.withRemote(copy.withMissing(mark.isMissing()));
             return replace(
                     state,
                     mark.segment(),
                     marked.isGivenUp() && !mark.isMissing() ? marked.withLoss(Loss.NONE) : marked);
         }
-        return segment.isUploaded()
-                        && state.topic(command.segment().topic()).orElseThrow().isTiered()
+        boolean mayOffload =
+                state.topic(command.segment().topic()).orElseThrow().isTiered()
+                        || segment.holders(state).isEmpty();
+        return segment.isUploaded() && mayOffload
                 ? replace(state, command.segment(), segment.withoutReplicas())
                 : wrongState(state, "an intact copy in a tiered topic", command.key());
     }
@@ -141,7 +141,7 @@ final class TieringCommands {
                                                 && one.count().orElseThrow()
                                                         == command.size().entries())
                         .orElse(null);
-        if (segment == null) {
+        if (segment == null || command.copy().isManifest() || command.copy().isMissing()) {
             return wrongState(state, "a running upload of the whole segment", command.key());
         }
         Tiering ended = tiering.withoutUpload(command.key());
@@ -155,8 +155,53 @@ final class TieringCommands {
     private static Transition replace(
             ClusterMetadata state, SegmentId id, SegmentMetadata segment) {
         TopicMetadata topic = state.topic(id.topic()).orElseThrow();
-        return Commands.changed(
-                state.withTopic(SegmentCommands.replaced(topic, segment, topic.cursor())));
+        SegmentMetadata next = offloadedIfUnheld(state, segment);
+        return topic.segment(id.number()).orElseThrow().equals(next)
+                ? Commands.unchanged(state)
+                : Commands.changed(
+                        state.withTopic(SegmentCommands.replaced(topic, next, topic.cursor())));
+    }
+
+    /** Offloads the uploaded segments whose last holder has just left the cluster. */
+    static ClusterMetadata afterStoreLeft(ClusterMetadata state) {
+        ClusterMetadata next = state;
+        for (TopicMetadata topic : state.topics().values()) {
+            if (hasCopies(List.of(topic))) {
+                next =
+                        next.withTopic(
+                                topic.withSegments(
+                                        topic.segments().stream()
+                                                .map(one -> offloadedIfUnheld(state, one))
+                                                .toList()));
+            }
+        }
+        return next;
+    }
+
+    private static SegmentMetadata offloadedIfUnheld(
+            ClusterMetadata state, SegmentMetadata segment) {
+        return segment.isUploaded() && segment.holders(state).isEmpty()
+                ? segment.withoutReplicas()
+                : segment;
+    }
+
+    /** Compaction cannot rewrite objects, so they would keep the values of deleted keys. */
+    static Optional<Transition> checkSettings(
+            ClusterMetadata state, TopicMetadata topic, Map<String, String> settings) {
+        return TopicSettings.isCompacted(settings)
+                        && hasCopies(state.partitionsOf(topic.topicName()))
+                ? Optional.of(
+                        wrongState(
+                                state,
+                                "only local segments in a topic that is to be compacted",
+                                "segments of %s in the object store; copy its records to a new compacted topic, or set %s=false and trim those segments first"
+                                        .formatted(
+                                                topic.topicName(), TopicSettings.REMOTE_STORAGE)))
+                : Optional.empty();
+    }
+
+    static boolean hasCopies(Collection<TopicMetadata> topics) {
+        return topics.stream().anyMatch(topic -> copiesOf(topic).findAny().isPresent());
     }
 
     /**
@@ -166,12 +211,10 @@ final class TieringCommands {
     static Transition withExpired(
             ClusterMetadata before, MetadataCommand command, Transition done) {
         Tiering tiering = done.next().tiering().orElse(null);
-        if (tiering == null
-                || command.about().isEmpty()
-                || command instanceof MetadataCommand.OfCursors) {
+        if (tiering == null || !mayRemoveCopies(command)) {
             return done;
         }
-        String name = command.about().get();
+        String name = command.about().orElseThrow();
         List<TopicMetadata> affected =
                 done.next().topic(name).isEmpty()
                         ? before.partitionsOf(name)
@@ -188,6 +231,13 @@ final class TieringCommands {
             }
         }
         return new Transition(done.next().withTiering(tiering), done.outcome());
+    }
+
+    /** A merge is refused if an input has a copy, and folding accounts for its own keys. */
+    private static boolean mayRemoveCopies(MetadataCommand command) {
+        return command instanceof MetadataCommand.DeleteTopic
+                || command instanceof MetadataCommand.RemoveSegments
+                || command instanceof MetadataCommand.RemoveWithHoles;
     }
 
     private static Tiering expired(Tiering tiering, RemoteCopy copy) {

@@ -35,6 +35,7 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
                 || next.traits() != before.traits()
                 || next.listeners() != before.listeners()
                 || next.featureLevel() != before.featureLevel()
+                || next.tiering().isPresent() != before.tiering().isPresent()
                 || command instanceof MetadataCommand.SetReplicas
                 || command instanceof RestoreCommand.AbortRestore
                 || command instanceof OperationsCommand.BeginRestore

@@ -117,6 +117,9 @@ final class TypeNames {
         @JsonSubTypes.Type(value = TieringCommand.AbandonUploads.class, name = "abandon-uploads"),
         @JsonSubTypes.Type(value = TieringCommand.Offload.class, name = "offload"),
         @JsonSubTypes.Type(value = TieringCommand.MarkCopy.class, name = "mark-copy"),
+        @JsonSubTypes.Type(
+                value = TieringCommand.MarkManifestLost.class,
+                name = "mark-manifest-lost"),
         @JsonSubTypes.Type(value = TieringCommand.ForgetObjects.class, name = "forget-objects"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = SetListeners.class, name = "set-listeners"),
