@@ -56,6 +56,12 @@ final class NodeRecoverCommand implements Callable<Integer> {
             description = "Show what may be missing without changing anything.")
     private boolean isDryRun;
 
+    @Option(
+            names = "--adopt-objects",
+            description =
+                    "Let the recovered cluster delete the former cluster's objects in the object store when they expire. By default, it only reads them.")
+    private boolean adoptsObjects;
+
     @Option(names = "--yes", description = "Do not ask for confirmation.")
     private boolean isConfirmed;
 
@@ -79,7 +85,7 @@ final class NodeRecoverCommand implements Callable<Integer> {
         } catch (IllegalArgumentException | IOException badOption) {
             return end(MISUSED, String.valueOf(badOption.getMessage()));
         }
-        try (ClusterRecovery recovery = ClusterRecovery.open(directory)) {
+        try (ClusterRecovery recovery = ClusterRecovery.open(directory, adoptsObjects)) {
             return recover(recovery);
         } catch (MetadataStartException | MetadataFormatException refused) {
             return end(FAILED, String.valueOf(refused.getMessage()));

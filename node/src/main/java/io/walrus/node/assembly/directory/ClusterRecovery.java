@@ -27,7 +27,8 @@ public final class ClusterRecovery implements AutoCloseable {
     private final StoredMetadata stored;
     private final RecoveryPlan plan;
 
-    private ClusterRecovery(DataDirectory folders, MemberDirectory directory) throws IOException {
+    private ClusterRecovery(DataDirectory folders, MemberDirectory directory, boolean adoptsObjects)
+            throws IOException {
         this.folders = folders;
         this.directory = directory;
         this.member = folders.member(directory.files()).orElseThrow(() -> notAMember(folders));
@@ -41,11 +42,22 @@ public final class ClusterRecovery implements AutoCloseable {
         }
         String clusterId = ClusterIds.successorOf(identity.clusterId(), new SecureRandom());
         this.plan =
-                RecoveryPlan.of(stored.state(), identity.nodeId(), identity.storeId(), clusterId);
+                RecoveryPlan.of(
+                        stored.state(),
+                        identity.nodeId(),
+                        identity.storeId(),
+                        clusterId,
+                        adoptsObjects);
     }
 
     /** Locks and reads a data directory. Refuses one that is in use or is not a member's. */
     public static ClusterRecovery open(Path dataDirectory) throws IOException {
+        return open(dataDirectory, false);
+    }
+
+    /** Likewise, with the choice whether the new cluster may delete the former one's objects. */
+    public static ClusterRecovery open(Path dataDirectory, boolean adoptsObjects)
+            throws IOException {
         DataDirectory folders = new DataDirectory(dataDirectory);
         if (!Files.isDirectory(folders.metadata())) {
             throw notAMember(folders);
@@ -53,7 +65,7 @@ public final class ClusterRecovery implements AutoCloseable {
         FormatVersions.check(folders.metadata());
         MemberDirectory directory = MemberDirectory.open(folders.metadata());
         try {
-            return new ClusterRecovery(folders, directory);
+            return new ClusterRecovery(folders, directory, adoptsObjects);
         } catch (IOException | RuntimeException e) {
             directory.close();
             throw e;

@@ -7,10 +7,13 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.Tiering;
+import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.UseSegment;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,7 +25,8 @@ import java.util.UUID;
  *
  * @param recovered the state of the new cluster of one
  * @param removedNodes the members that are given up
- * @param missing the segments that may have entries and that the survivor does not hold
+ * @param missing the segments that may have entries and that neither the survivor nor the object
+ *     store holds
  * @param unsealed the open or sealing segments that the survivor holds, possibly in part
  */
 public record RecoveryPlan(
@@ -40,6 +44,16 @@ public record RecoveryPlan(
     /** Returns the plan for the last state that the survivor knows. A pure function. */
     public static RecoveryPlan of(
             ClusterMetadata stored, int nodeId, String storeId, String newClusterId) {
+        return of(stored, nodeId, storeId, newClusterId, false);
+    }
+
+    /** Likewise, with the choice whether the new cluster may delete the former one's objects. */
+    public static RecoveryPlan of(
+            ClusterMetadata stored,
+            int nodeId,
+            String storeId,
+            String newClusterId,
+            boolean adoptsObjects) {
         ClusterMetadata last = withAllSegmentsUsed(stored);
         TreeMap<Integer, NodeMetadata> kept = new TreeMap<>();
         List<NodeMetadata> removed = new ArrayList<>();
@@ -57,6 +71,7 @@ public record RecoveryPlan(
                 SegmentId id = new SegmentId(topic.name(), segment.number());
                 if (!segment.isAt(nodeId, storeId)
                         && !segment.isSealedEmpty()
+                        && !segment.isUploaded()
                         && !segment.isGivenUp()) {
                     missing.add(id);
                 } else if (segment.state() != SegmentState.SEALED) {
@@ -67,13 +82,52 @@ public record RecoveryPlan(
         // A survivor that was no longer a member registers again when it starts.
         NodeMetadata survivor =
                 kept.getOrDefault(nodeId, new NodeMetadata(nodeId, "", "", 0, storeId, 0));
+        Optional<Tiering> tiering =
+                last.tiering()
+                        .map(old -> old.inheritedBy(ownerAfter(old, newClusterId), adoptsObjects));
         ClusterMetadata alone =
-                withMembers(last, newClusterId, new TreeMap<>(Map.of(nodeId, survivor)));
+                withCopiesReviewed(
+                        withMembers(
+                                last,
+                                newClusterId,
+                                new TreeMap<>(Map.of(nodeId, survivor)),
+                                tiering));
         return new RecoveryPlan(
-                withMembers(withLossesAccepted(alone), newClusterId, kept),
+                withMembers(withLossesAccepted(alone), newClusterId, kept, tiering),
                 removed,
                 missing,
                 unsealed);
+    }
+
+    /** The former cluster may still be running, so the two must not share an owner. */
+    private static String ownerAfter(Tiering old, String newClusterId) {
+        UUID hash =
+                UUID.nameUUIDFromBytes(
+                        (old.owner() + "/" + newClusterId).getBytes(StandardCharsets.UTF_8));
+        return HexFormat.of().toHexDigits(hash.getLeastSignificantBits());
+    }
+
+    /**
+     * Offloads the uploaded segments that the survivor lacks. The objects of the others count as
+     * missing until they are verified again, so that their last replica stays: the former cluster
+     * may have deleted them without the survivor's knowledge.
+     */
+    private static ClusterMetadata withCopiesReviewed(ClusterMetadata alone) {
+        ClusterMetadata state = alone;
+        for (TopicMetadata topic : alone.topics().values()) {
+            for (SegmentMetadata segment : topic.segments()) {
+                if (segment.isUploaded() && !segment.isOffloaded()) {
+                    var id = new SegmentId(topic.name(), segment.number());
+                    String key = segment.remote().orElseThrow().key();
+                    TieringCommand change =
+                            segment.holders(alone).isEmpty()
+                                    ? new TieringCommand.Offload(id, key)
+                                    : new TieringCommand.MarkCopy(id, key, true);
+                    state = state.apply(change).next();
+                }
+            }
+        }
+        return state;
     }
 
     /**
@@ -86,6 +140,7 @@ public record RecoveryPlan(
             for (SegmentMetadata segment : topic.segments()) {
                 if (segment.isLost(alone)
                         || !(segment.isSealedEmpty()
+                                || segment.isUploaded()
                                 || segment.isWholeAt(segment.holders(alone)))) {
                     var id = new SegmentId(topic.name(), segment.number());
                     state = state.apply(new GiveUpSegment(id, topic.id(), true)).next();
@@ -96,7 +151,10 @@ public record RecoveryPlan(
     }
 
     private static ClusterMetadata withMembers(
-            ClusterMetadata last, String clusterId, TreeMap<Integer, NodeMetadata> members) {
+            ClusterMetadata last,
+            String clusterId,
+            TreeMap<Integer, NodeMetadata> members,
+            Optional<Tiering> tiering) {
         return new ClusterMetadata(
                 clusterId,
                 last.version(),
@@ -115,9 +173,7 @@ public record RecoveryPlan(
                 Optional.empty(),
                 last.access(),
                 Collections.emptySortedMap(),
-                // The former cluster may still be running, so its objects must not be deleted.
-                last.tiering()
-                        .map(old -> Tiering.at(old.location(), UUID.randomUUID().toString())));
+                tiering);
     }
 
     /** The survivor may have received entries of a segment before it learned of its first use. */

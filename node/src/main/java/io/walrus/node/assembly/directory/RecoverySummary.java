@@ -5,6 +5,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.storage.StoredMetadata;
@@ -50,6 +51,7 @@ public final class RecoverySummary {
                         + " deliver entries again:",
                 summary.byTopic(plan.unsealed()));
         summary.transactions();
+        plan.recovered().tiering().ifPresent(summary::objects);
         summary.level(plan.recovered().featureLevel());
         summary.metadata(recovery.stored());
         return String.join(System.lineSeparator(), summary.lines) + System.lineSeparator();
@@ -75,6 +77,18 @@ public final class RecoverySummary {
                                         "topic"),
                                 count(cursors, "named cursor"),
                                 count(groups, "group")));
+    }
+
+    private void objects(Tiering tiering) {
+        section(
+                "Objects in %s, below %s:"
+                        .formatted(tiering.location(), String.join(", ", tiering.formerOwners())),
+                List.of(
+                        "Uploaded segments stay readable, unless the former cluster has deleted them since.",
+                        tiering.hasAdopted()
+                                ? "The objects are adopted, and deleted when they expire. This destroys the history of any other cluster that still reads them."
+                                : "None of them is ever deleted, not even by retention. To allow that, add --adopt-objects.",
+                        "Objects that this node has not heard of are neither read nor deleted."));
     }
 
     private void transactions() {
