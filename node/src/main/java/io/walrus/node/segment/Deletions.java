@@ -2,6 +2,7 @@ package io.walrus.node.segment;
 
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import java.util.function.Predicate;
 
 /** Deletes data from this node's disk, at its own pace. Any thread may call; nothing blocks. */
 public interface Deletions {
@@ -29,6 +30,9 @@ public interface Deletions {
 
     /** Sets who finds and adds the data again after its deletion has failed. */
     void whenFailed(Runnable listener);
+
+    /** Sets the check that spares a segment which has become needed again while it was queued. */
+    void unless(Predicate<StoredSegment> isNeeded);
 
     /** Leaves the rest to the next start, because the store is about to close. */
     void stop();

@@ -22,11 +22,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes this node's copies of deleted topics, the segments that retention has removed, and the
- * generations that compaction has replaced, absorbed or abandoned. It acts when the metadata shows
- * it, and at the first look also on what changed while the node was down. A crash in the middle
- * leaves copies that the next start deletes. It spares the copies that are {@linkplain
- * SetAsideCopies set aside}. Any thread; nothing blocks.
+ * Deletes this node's copies of deleted topics, the segments that retention has removed or that are
+ * offloaded, and the generations that compaction has replaced, absorbed or abandoned. It acts when
+ * the metadata shows it, and at the first look also on what changed while the node was down. A
+ * crash in the middle leaves copies that the next start deletes. It spares the copies that are
+ * {@linkplain SetAsideCopies set aside}. Any thread; nothing blocks.
  */
 public final class RemovedSegments {
 
@@ -52,11 +52,13 @@ public final class RemovedSegments {
         this.deletions = deletions;
         this.sweeps = new Sweeps(this::sweep, this::streamsToSweep, clockNanos);
         deletions.whenFailed(sweeps::extend);
+        deletions.unless(this::mayBeOnlyCopy);
     }
 
     /**
-     * Whether no later view can refer to this generation of a segment. An outdated view may miss
-     * that, but never reports it wrongly. It is false for a deleted topic.
+     * Whether no node needs to hold this generation of a segment any more. An outdated view may
+     * miss that. It is final unless the object of an offloaded segment goes missing, and false for
+     * a deleted topic.
      */
     public static boolean isObsolete(StoredSegment segment, ClusterMetadata view) {
         return segment.topic()
@@ -67,7 +69,25 @@ public final class RemovedSegments {
 
     private static boolean isObsolete(StoredSegment segment, TopicMetadata topic) {
         return topic.isRemoved(segment.number())
-                || topic.isSuperseded(segment.number(), segment.generation());
+                || topic.isSuperseded(segment.number(), segment.generation())
+                || topic.segment(segment.number())
+                        .filter(known -> known.isOffloaded() && known.isUploaded())
+                        .isPresent();
+    }
+
+    /** An object can go missing while the deletion of the local copy is waiting. */
+    private boolean mayBeOnlyCopy(StoredSegment segment) {
+        ClusterMetadata view = last;
+        return view != null
+                && segment.knownIn(view).flatMap(SegmentMetadata::remote).isPresent()
+                && !isObsolete(segment, view);
+    }
+
+    /** Whether copies can be obsolete although retention has removed nothing. */
+    private boolean hasReplacedAny(TopicMetadata topic) {
+        return topic.compaction().isPresent()
+                || (last.tiering().isPresent()
+                        && topic.segments().stream().anyMatch(SegmentMetadata::isOffloaded));
     }
 
     /** Whether the pass that is running may still publish this generation of a segment. */
@@ -109,7 +129,7 @@ public final class RemovedSegments {
             if (topic != null && !isFirst) {
                 deletions.created(segmentsSince(before, topic));
             }
-            if (topic == null || !(topic.isRemoved(1) || topic.compaction().isPresent())) {
+            if (topic == null || !(topic.isRemoved(1) || hasReplacedAny(topic))) {
                 continue;
             }
             if (before == null || before.id() != topic.id()) {
@@ -166,7 +186,7 @@ public final class RemovedSegments {
 
     /** No view names the outputs that a pass has abandoned, so those are left to the sweeps. */
     private void deleteNewlyObsolete(TopicMetadata before, TopicMetadata topic) {
-        if (topic.compaction().isEmpty() && !topic.isRemoved(before.firstSegment().number())) {
+        if (!hasReplacedAny(topic) && !topic.isRemoved(before.firstSegment().number())) {
             return;
         }
         IntStream numbers =
@@ -176,6 +196,7 @@ public final class RemovedSegments {
                                 before.lastSegment().number() + 1, topic.lastSegment().number()));
         List<StoredSegment> obsolete =
                 numbers.mapToObj(number -> StoredSegment.of(before, number))
+                        .filter(segment -> !isObsolete(segment, before))
                         .filter(segment -> isObsolete(segment, topic))
                         .toList();
         for (StoredSegment segment : obsolete) {

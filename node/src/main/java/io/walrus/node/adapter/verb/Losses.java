@@ -9,6 +9,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicKind;
@@ -48,6 +49,10 @@ public final class Losses implements VerbTable.Feature {
         MetadataCommand giveUp(boolean isSkipped) {
             return new GiveUpSegment(
                     new SegmentId(topic.name(), segment.number()), topic.id(), isSkipped);
+        }
+
+        boolean awaitsUnfolding() {
+            return segment.remote().filter(RemoteCopy::awaitsUnfolding).isPresent();
         }
 
         Optional<MetadataCommand> emptySeal(ClusterMetadata view) {
@@ -157,6 +162,7 @@ public final class Losses implements VerbTable.Feature {
     private static Stream<Lost> lostAmong(ClusterMetadata view, Stream<TopicMetadata> topics) {
         return topics.flatMap(topic -> topic.segments().stream().map(one -> new Lost(topic, one)))
                 .filter(lost -> lost.segment().isLost(view))
+                .filter(lost -> !lost.awaitsUnfolding())
                 .filter(lost -> lost.segment().loss() != Loss.SKIPPED);
     }
 

@@ -6,6 +6,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentPart;
@@ -110,7 +111,9 @@ public final class CursorSkip {
             ClusterMetadata view, TopicMetadata topic, CursorPosition at) {
         CursorPosition next = TopicReads.skipSealedEnds(topic, at);
         while (topic.partFrom(next.segment())
-                .filter(part -> part.segment().isLost(view))
+                .map(SegmentPart::segment)
+                .filter(one -> one.isLost(view))
+                .filter(one -> one.remote().filter(RemoteCopy::awaitsUnfolding).isEmpty())
                 .isPresent()) {
             next = TopicReads.skipSealedEnds(topic, new CursorPosition(next.segment() + 1, 0));
         }

@@ -438,6 +438,7 @@ public final class Cleaner {
                 segment -> !segment.liveHolders(view, live).isEmpty(),
                 segment ->
                         !segment.isGivenUp()
+                                && segment.remote().isEmpty()
                                 && !mayHaveUncountedEntries(view, segment)
                                 && (compacts || ready.containsAll(segment.holders(view))),
                 options.mergedBytesMax(),
@@ -484,8 +485,13 @@ public final class Cleaner {
     private boolean mayBeDue(TopicMetadata topic) {
         return isEnabled(topic)
                 || (options.old().mayBeDueIn(topic)
+                        && !isFoldedInstead(topic)
                         && !topic.isInternal()
                         && node.metadata().view().featureLevel() >= FeatureLevel.SAFEGUARDS);
+    }
+
+    private boolean isFoldedInstead(TopicMetadata topic) {
+        return topic.isTiered() && node.metadata().view().tiering().isPresent();
     }
 
     private boolean isEnabled(TopicMetadata topic) {

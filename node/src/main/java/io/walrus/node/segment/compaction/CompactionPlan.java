@@ -154,12 +154,16 @@ record CompactionPlan(
         return over(facts, segments.stream().takeWhile(isAllowed).toList(), nextCheckMillis);
     }
 
-    /** The metadata makes sure that a given-up segment cannot return with deleted keys. */
+    /**
+     * The metadata makes sure that a given-up segment cannot return with deleted keys. A merge
+     * passes over the segments that were uploaded before tiering was turned off.
+     */
     private static boolean isAvailable(Facts facts, SegmentMetadata segment) {
         return segment.endOffset().isPresent()
                 && facts.topic().isStable(segment.number())
                 && (segment.isGivenUp()
                         || segment.records() == 0
+                        || (facts.old().isPresent() && segment.remote().isPresent())
                         || (facts.isReadable().test(segment)
                                 && facts.sizes().containsKey(segment.number())));
     }

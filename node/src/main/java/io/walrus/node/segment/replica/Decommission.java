@@ -80,7 +80,14 @@ final class Decommission {
         return others < Math.min(OTHERS, possible);
     }
 
-    /** If the segment is compacted or removed in the meantime, the next round sees what is left. */
+    private boolean isGone(StoredSegment segment) {
+        return segment.knownIn(metadata.view()).filter(known -> !known.isOffloaded()).isEmpty();
+    }
+
+    /**
+     * If the segment is compacted, offloaded or removed in the meantime, the next round sees what
+     * is left.
+     */
     private CompletionStage<Void> copy(
             ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment) {
         Optional<Replica> target = spares.choose(view, segment);
@@ -94,7 +101,7 @@ final class Decommission {
         return spares.add(stored, segment.count().getAsLong(), target.get())
                 .exceptionallyCompose(
                         failure ->
-                                stored.knownIn(metadata.view()).isEmpty()
+                                isGone(stored)
                                         ? CompletableFuture.completedStage(null)
                                         : CompletableFuture.failedStage(failure));
     }

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
  * Deletes in batches that share a sync, on one storage worker at a time. Freeing files slows the
@@ -50,6 +51,7 @@ public final class DeletionQueue implements Deletions {
     private final Set<StoredSegment> segments = new LinkedHashSet<>();
     private final Set<StoredTopic> topics = new LinkedHashSet<>();
     private volatile Runnable whenFailed = () -> {};
+    private volatile Predicate<StoredSegment> isNeeded = segment -> false;
     private volatile boolean isStopped;
 
     public DeletionQueue(SegmentStore store, Scheduler scheduler, BooleanSupplier isNearlyFull) {
@@ -102,6 +104,11 @@ public final class DeletionQueue implements Deletions {
     }
 
     @Override
+    public void unless(Predicate<StoredSegment> check) {
+        isNeeded = check;
+    }
+
+    @Override
     public long millisFor(int count) {
         return isPaced()
                 ? load.costToStayAhead(count * STREAM_BYTES_MIN, BYTES_PER_SECOND)
@@ -132,7 +139,7 @@ public final class DeletionQueue implements Deletions {
         while (cost < costMax
                 && someSegments.size() + someTopics.size() < BATCH_ITEMS_MAX
                 && !isEmpty()) {
-            Optional<StoredSegment> segment = take(segments);
+            Optional<StoredSegment> segment = take(segments).filter(isNeeded.negate());
             Optional<StoredTopic> topic = take(topics);
             segment.ifPresent(someSegments::add);
             topic.ifPresent(someTopics::add);

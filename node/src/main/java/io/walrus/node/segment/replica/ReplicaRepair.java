@@ -122,6 +122,7 @@ final class ReplicaRepair {
                     store.setAside().examine(StoredSegment.of(topic, segment.number()), view);
                 }
                 if (segment.state() == SegmentState.SEALED
+                        && !(segment.isOffloaded() && segment.isUploaded())
                         && !segment.isAt(self.nodeId(), self.storeId())) {
                     examine(view, topic, segment);
                 }
@@ -321,7 +322,9 @@ final class ReplicaRepair {
         StoredSegment segment = task.segment();
         ClusterMetadata view = metadata.view();
         boolean hasFailed =
-                (failure != null || !outcome.isApplied()) && segment.knownIn(view).isPresent();
+                (failure != null || !outcome.isApplied())
+                        && segment.knownIn(view).isPresent()
+                        && !RemovedSegments.isObsolete(segment, view);
         if (hasFailed) {
             surplus.add(segment);
             work.failed(Refusals.ofProposal(outcome, failure).message());

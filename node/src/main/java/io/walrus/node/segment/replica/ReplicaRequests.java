@@ -240,7 +240,8 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
                 !topic.isRemoved(held.number())
                         && RemovedSegments.isObsolete(held, metadata.view());
         return isReplaced
-                ? CompletableFuture.failedStage(Reason.CHANGED.refusal(held + " was compacted"))
+                ? CompletableFuture.failedStage(
+                        Reason.CHANGED.refusal(held + " was compacted or offloaded"))
                 : TimedEntry.read(store.replicas(), held, offset, bytesMax)
                         .thenApply(TimedEntry::packPlaceholders);
     }

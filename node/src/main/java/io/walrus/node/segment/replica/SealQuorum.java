@@ -135,9 +135,13 @@ final class SealQuorum {
                         });
     }
 
-    /** Also if the topic was deleted, or the segment was taken over or sealed by another node. */
+    /**
+     * Also if the topic was deleted, or the segment was offloaded, taken over or sealed by another
+     * node.
+     */
     private boolean isOver() {
         return done.isDone()
+                || links.isObsolete(segment)
                 || links.known(segment).filter(known -> known.state() == state).isEmpty();
     }
 
