@@ -56,6 +56,7 @@
     <asciitable.version>1.12.1</asciitable.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <!-- The Kafka listener uses classes that are internal to Kafka and move between its versions. -->
     <kafka.version>4.3.1</kafka.version>
     <!-- Newer than those of kafka-clients, which have security advisories. -->
@@ -175,6 +176,50 @@
         <scope>import</scope>
       </dependency>
 
+      <!-- Requests use the JDK's HTTP client. The SDK's Netty client would bring Netty 4.1. -->
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sts</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>url-connection-client</artifactId>
+        <version>${aws-sdk.version}</version>
+      </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
@@ -460,6 +505,7 @@
             <environmentVariables>
               <!-- The commands that tests start must not use the profiles of the person who builds. -->
               <XDG_CONFIG_HOME>${project.build.directory}/config</XDG_CONFIG_HOME>
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
             </environmentVariables>
             <systemPropertyVariables>
               <walrus.root>${maven.multiModuleProjectDirectory}</walrus.root>

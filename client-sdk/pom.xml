@@ -84,6 +84,22 @@
       <artifactId>aircompressor</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- Only an s3:// location needs these. -->
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>sts</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>url-connection-client</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Not optional: programs that embed the command line of an earlier release do not add it. -->
     <dependency>
       <groupId>org.apache.commons</groupId>

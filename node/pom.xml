@@ -142,6 +142,22 @@
       <artifactId>nimbus-jose-jwt</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- An embedded node needs these only if its cluster has an s3:// object store. -->
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>sts</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>url-connection-client</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Compresses sealed segments. An embedded node without it uses the JDK's Deflater. -->
     <dependency>
       <groupId>com.github.luben</groupId>

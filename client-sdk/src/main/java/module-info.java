@@ -27,6 +27,20 @@ module io.walrus.client {
     requires static org.jspecify;
     requires static micrometer.core;
     requires static com.fasterxml.jackson.databind;
+    // Only an s3:// location needs the AWS SDK.
+    requires static software.amazon.awssdk.auth;
+    requires static software.amazon.awssdk.awscore;
+    requires static software.amazon.awssdk.core;
+    requires static software.amazon.awssdk.http;
+    requires static software.amazon.awssdk.http.urlconnection;
+    requires static software.amazon.awssdk.identity.spi;
+    requires static software.amazon.awssdk.profiles;
+    requires static software.amazon.awssdk.regions;
+    requires static software.amazon.awssdk.retries;
+    requires static software.amazon.awssdk.retries.api;
+    requires static software.amazon.awssdk.services.s3;
+    requires static software.amazon.awssdk.services.sts;
+    requires static software.amazon.awssdk.utils;
 
     exports io.walrus.cli;
     exports io.walrus.client;

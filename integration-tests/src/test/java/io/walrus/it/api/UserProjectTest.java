@@ -97,6 +97,7 @@ class UserProjectTest {
                 .as("libraries that only the Kafka port needs")
                 .noneMatch(jar -> jar.matches(".*(kafka|zstd|snappy|lz4).*"));
         assertThat(jars).as("the library for OIDC").noneMatch(jar -> jar.startsWith("nimbus-"));
+        assertThat(jars).as("the AWS SDK").noneMatch(jar -> jar.startsWith("sdk-core-"));
         assertThat(jars)
                 .as("logging libraries")
                 .filteredOn(jar -> jar.matches(".*(slf4j|logback|log4j).*"))

@@ -39,8 +39,8 @@ class LicencesTest {
     }
 
     private static boolean hasLicence(Library library, Iterable<String> names) {
-        // The text of that one is META-INF/LICENSE.
-        if (library.licences().contains("Apache")) {
+        // The text of the first is META-INF/LICENSE, and the second requires no attribution.
+        if (library.licences().contains("Apache") || library.licences().equals("(MIT-0)")) {
             return true;
         }
         var own =
@@ -92,6 +92,7 @@ class LicencesTest {
     void noticesOfLibrariesAreThere() throws IOException {
         try (var jar = new JarFile(WalrusJar.path().toFile())) {
             assertThat(text(jar, FOLDER + "kafka-clients/NOTICE")).contains("Apache Kafka");
+            assertThat(text(jar, FOLDER + "s3/META-INF/NOTICE.txt")).contains("AWS SDK");
             assertThat(text(jar, FOLDER + "org.xerial.snappy/NOTICE.txt")).contains("Snappy");
             List<String> named =
                     Pattern.compile("license/\\S+\\.txt")

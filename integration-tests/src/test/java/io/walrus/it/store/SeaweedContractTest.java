@@ -1,0 +1,118 @@
+package io.walrus.it.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.ObjectStores;
+import io.walrus.internal.store.StoreException;
+import io.walrus.internal.store.StoreException.Kind;
+import java.io.IOException;
+import java.net.URI;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ListMultipartUploadsRequest;
+
+/** The contract, and what only a bucket does, against a real server. */
+@Tag(SeaweedFs.TAG)
+class SeaweedContractTest extends StoreContract {
+    @RegisterExtension static final SeaweedFs SERVER = new SeaweedFs();
+
+    private final String location = SERVER.newLocation();
+
+    @Override
+    ObjectStore open() throws IOException {
+        return ObjectStores.open(location, SERVER.environment());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, PUT /", LARGE + ", POST /\\S+uploadId="})
+    void createSucceedsIfItsReplyIsLost(int size, String request) throws IOException {
+        try (var proxy = new LostReplyProxy(SERVER.port(), request);
+                var proxied =
+                        ObjectStores.open(location, SeaweedFs.environment(proxy.port(), dir))) {
+            proxied.create("a", bytes(size));
+            assertThat(proxy.hasMatched()).isTrue();
+        }
+        assertThat(store.list("")).containsExactly(new ObjectStore.Item("a", size));
+    }
+
+    @Test
+    void retryDoesNotClaimAnotherWritersEqualObject() throws IOException {
+        store.create("lock", bytes(10));
+        try (var proxy = new LostReplyProxy(SERVER.port(), "PUT /");
+                var proxied =
+                        ObjectStores.open(location, SeaweedFs.environment(proxy.port(), dir))) {
+            assertThatThrownBy(() -> proxied.create("lock", bytes(10)))
+                    .matches(failure -> StoreException.is(Kind.EXISTS, failure));
+        }
+    }
+
+    @Test
+    void closingAbortsAnUpload() throws IOException {
+        var request =
+                ListMultipartUploadsRequest.builder()
+                        .bucket(SeaweedFs.BUCKET)
+                        .prefix(pathOf("a"))
+                        .build();
+        try (S3Client client = SERVER.newClient()) {
+            try (var upload = store.create("a")) {
+                upload.write(new byte[LARGE]);
+                assertThat(client.listMultipartUploads(request).uploads()).hasSize(1);
+            }
+            assertThat(client.listMultipartUploads(request).uploads()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, LARGE})
+    void serverEncryptsOnRequest(int size) throws IOException {
+        byte[] bytes = bytes(size);
+        try (var encrypted = ObjectStores.open(location + "?sse=AES256", SERVER.environment());
+                S3Client client = SERVER.newClient()) {
+            encrypted.create("a", bytes);
+            var head =
+                    client.headObject(request -> request.bucket(SeaweedFs.BUCKET).key(pathOf("a")));
+            assertThat(head.serverSideEncryptionAsString()).isEqualTo("AES256");
+        }
+        assertThat(store.read("a", size - 5, 5))
+                .isEqualTo(Arrays.copyOfRange(bytes, size - 5, size));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"})
+    void wrongKeyIsRefused(String variable) throws IOException {
+        Map<String, String> environment = SERVER.environment();
+        environment.put(variable, "mistyped");
+        try (var refused = ObjectStores.open(location, environment)) {
+            for (int size : List.of(1, 4 << 20, LARGE)) {
+                assertThatThrownBy(() -> refused.create("a", new byte[size]))
+                        .matches(failure -> StoreException.is(Kind.REFUSED, failure))
+                        .hasMessageContaining("check " + variable)
+                        .hasMessageNotContaining("mistyped");
+            }
+        }
+    }
+
+    @Test
+    void wrongBucketIsNotAMissingObject() throws IOException {
+        try (var refused = ObjectStores.open("s3://absent/x", SERVER.environment())) {
+            assertThatThrownBy(() -> refused.list("")).hasMessageContaining("create the bucket");
+            assertThatThrownBy(() -> refused.read("a"))
+                    .matches(failure -> StoreException.is(Kind.REFUSED, failure))
+                    .hasMessageContaining("create the bucket");
+        }
+    }
+
+    private String pathOf(String key) {
+        return URI.create(location).getPath().substring(1) + "/" + key;
+    }
+}
