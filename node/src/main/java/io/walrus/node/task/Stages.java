@@ -7,6 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Joins stages, and ends their chains. {@link ConcurrencyLimit} runs a few at a time. */
@@ -40,6 +41,33 @@ public final class Stages {
         stages.forEach(stage -> onComplete(stage, value -> {}, result::completeExceptionally));
         Stages.<T>all(stages).thenAccept(result::complete);
         return result;
+    }
+
+    /**
+     * Repeats a step until it returns false or fails, without building up stages or stack frames.
+     */
+    public static CompletionStage<Void> repeat(Supplier<CompletionStage<Boolean>> step) {
+        var ended = new CompletableFuture<Void>();
+        repeat(step, ended);
+        return ended;
+    }
+
+    private static void repeat(
+            Supplier<CompletionStage<Boolean>> step, CompletableFuture<Void> ended) {
+        CompletableFuture<Boolean> last;
+        do {
+            last = CompletableFuture.completedFuture(step).thenCompose(Supplier::get);
+        } while (last.isDone() && !last.isCompletedExceptionally() && last.join());
+        onComplete(
+                last,
+                continues -> {
+                    if (continues) {
+                        repeat(step, ended);
+                    } else {
+                        ended.complete(null);
+                    }
+                },
+                ended::completeExceptionally);
     }
 
     /** Completes the target with the outcome of a stage. */

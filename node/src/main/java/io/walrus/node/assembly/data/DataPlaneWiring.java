@@ -94,6 +94,8 @@ import io.walrus.node.segment.retention.TopicSizes;
 import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.segment.tiering.StoreRegistration;
+import io.walrus.node.segment.tiering.TieringNode;
+import io.walrus.node.segment.tiering.TieringWork;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
@@ -428,6 +430,17 @@ public final class DataPlaneWiring {
                                 replication,
                                 reconciler,
                                 topic -> waiters.isAwaited(Waiters.Event.RECOVERY, topic)));
+        var tiering =
+                new TieringWork(
+                        new TieringNode(
+                                self,
+                                metadata,
+                                store,
+                                liveNodes,
+                                appends::checkpointProducers,
+                                load,
+                                memory.budget(NodeMemory.Use.READ_AHEAD).limitBytes() / 2,
+                                scheduler));
         this.maintenance =
                 new Maintenance(
                         metadata,
@@ -443,6 +456,7 @@ public final class DataPlaneWiring {
                                 rebalancer,
                                 packer,
                                 scrubber,
+                                tiering,
                                 new StoreRegistration(
                                         self.nodeId(), metadata, store.remote(), scheduler)),
                         new Maintenance.Requests(

@@ -26,6 +26,7 @@ import io.walrus.node.segment.replica.UnreplicatedSegments;
 import io.walrus.node.segment.retention.RetentionMonitor;
 import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.segment.tiering.StoreRegistration;
+import io.walrus.node.segment.tiering.TieringWork;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.Ticker;
@@ -58,7 +59,7 @@ public final class Maintenance {
             RetentionMonitor retention,
             Cleaner cleaner) {}
 
-    /** The parts that keep the replicas complete, well placed and compressed. */
+    /** The parts that keep the replicas complete, well placed, compressed and uploaded. */
     public record Copies(
             Replication replication,
             ReplicaMonitor monitor,
@@ -67,6 +68,7 @@ public final class Maintenance {
             Rebalancer rebalancer,
             SegmentPacker packer,
             Scrubber scrubber,
+            TieringWork tiering,
             StoreRegistration registration) {}
 
     /** The parts in which requests wait. */
@@ -146,6 +148,7 @@ public final class Maintenance {
         slowTicks.add(stalls.ticker());
         slowTicks.add(copies.cursors().ticker());
         slowTicks.add(copies.packer().ticker());
+        slowTicks.addAll(copies.tiering().tickers());
 
         monitors.add(always(this::checkDue));
     }
@@ -201,6 +204,7 @@ public final class Maintenance {
         copies.monitor().onChange(change);
         copies.rebalancer().onChange(change);
         copies.packer().onChange(change);
+        copies.tiering().onChange(change);
         copies.registration().onChange();
         requests.appends().onChange(change);
     }
@@ -286,6 +290,7 @@ public final class Maintenance {
         segments.removed().stop();
         copies.rebalancer().stop();
         copies.packer().stop();
+        copies.tiering().stop();
         copies.scrubber().stop();
         copies.cursors().stop();
         copies.replication().stop();

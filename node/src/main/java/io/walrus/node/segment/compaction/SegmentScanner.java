@@ -8,6 +8,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.RecordSink;
+import io.walrus.node.task.Stages;
 import io.walrus.node.task.Throttle;
 import io.walrus.node.task.TimeSlice;
 import io.walrus.protocol.RecordFormat;
@@ -133,25 +134,7 @@ final class SegmentScanner {
 
     /** Starts a step on a storage worker, again and again until it completes with false. */
     CompletionStage<Void> repeat(Supplier<CompletionStage<Boolean>> step) {
-        var done = new CompletableFuture<Void>();
-        repeat(step, done);
-        return done;
-    }
-
-    private void repeat(Supplier<CompletionStage<Boolean>> step, CompletableFuture<Void> done) {
-        var unused =
-                DONE.thenCompose(start -> onWorker(step))
-                        .thenCompose(Function.identity())
-                        .whenComplete(
-                                (hasMore, failure) -> {
-                                    if (failure != null) {
-                                        done.completeExceptionally(failure);
-                                    } else if (hasMore) {
-                                        repeat(step, done);
-                                    } else {
-                                        done.complete(null);
-                                    }
-                                });
+        return Stages.repeat(() -> onWorker(step).thenCompose(Function.identity()));
     }
 
     /** Returns the {@link RecordFormat} flags of a stored entry; a plain one has none. */

@@ -58,7 +58,7 @@ public final class AppendLoad {
     }
 
     /** Like {@link #costOf}, for work whose rate is a minimum that rises with the appends. */
-    long costToStayAhead(long bytes, long throttleBytesPerSecond) {
+    public long costToStayAhead(long bytes, long throttleBytesPerSecond) {
         return (long) (bytes / Math.max(1, LEAD * bytesPerSecond() / throttleBytesPerSecond));
     }
 

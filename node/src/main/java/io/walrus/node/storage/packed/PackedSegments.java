@@ -5,6 +5,7 @@ import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.engine.DamageRecord;
 import io.walrus.node.storage.engine.HeldStreams;
 import io.walrus.node.storage.engine.SegmentStateException;
@@ -12,6 +13,7 @@ import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.TimeSlice;
@@ -22,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -237,7 +240,12 @@ public final class PackedSegments {
                         : codec;
         var writer =
                 new PackedWriter(
-                        this, wal, segment, count, written, blockBytes, new TimeSlice(scheduler));
+                        new PackedWriter.LogSink(this, wal, segment),
+                        segment,
+                        count,
+                        written,
+                        blockBytes,
+                        new TimeSlice(scheduler));
         PackedWriter earlier = writers.put(segment, writer);
         try {
             if (earlier != null) {
@@ -252,6 +260,28 @@ public final class PackedSegments {
             writer.close();
             throw refused;
         }
+    }
+
+    /**
+     * Starts to turn a stable segment into an object. It may block.
+     *
+     * @param summary empty for a merged or compacted segment
+     */
+    public ObjectEncoder encoder(
+            TopicMetadata topic, int number, Optional<SegmentSummary> summary) {
+        return new ObjectEncoder(wal, this, topic, number, summary);
+    }
+
+    /** Returns a writer of format 2 that stores nothing on this node. */
+    PackedWriter writerTo(
+            PackedWriter.Sink sink, StoredSegment segment, long count, boolean compresses) {
+        return new PackedWriter(
+                sink,
+                segment,
+                count,
+                codec.inFormat2(compresses),
+                blockBytes,
+                new TimeSlice(scheduler));
     }
 
     /** The number of blocks here, including the header and the index; 0 if there are none. */

@@ -22,13 +22,66 @@ import java.util.zip.CRC32C;
  */
 public final class PackedWriter {
 
-    /** The writer waits for the log after this many bytes, which bounds what is in flight. */
-    private static final int UNCONFIRMED_BYTES_MAX = 1 << 20;
+    /** Where the blocks go. It is called under the writer's lock. */
+    @FunctionalInterface
+    interface Sink {
+        void write(StoredBlock block);
 
-    private final PackedSegments store;
-    private final Wal wal;
+        default void seal() {}
+
+        default void discard() {}
+
+        default void closed(PackedWriter writer) {}
+    }
+
+    /** The segment's packed stream on this node. */
+    static final class LogSink implements Sink {
+        /** The sink waits for the log after this many bytes, which bounds what is in flight. */
+        private static final int UNCONFIRMED_BYTES_MAX = 1 << 20;
+
+        private final PackedSegments store;
+        private final Wal wal;
+        private final StoredSegment segment;
+        private final String stream;
+        private long unconfirmedBytes;
+
+        LogSink(PackedSegments store, Wal wal, StoredSegment segment) {
+            this.store = store;
+            this.wal = wal;
+            this.segment = segment;
+            this.stream = SegmentStreams.packedStreamOf(segment);
+        }
+
+        @Override
+        public void write(StoredBlock block) {
+            unconfirmedBytes += block.bytes().length;
+            if (unconfirmedBytes < UNCONFIRMED_BYTES_MAX && block.kind() != StoredBlock.INDEX) {
+                // If this fails later, so does the whole log, and with it the seal.
+                var unused = wal.appendAsync(stream, ByteBuffer.wrap(block.bytes()));
+            } else {
+                wal.append(stream, ByteBuffer.wrap(block.bytes()));
+                unconfirmedBytes = 0;
+            }
+        }
+
+        @Override
+        public void seal() {
+            store.seal(segment);
+        }
+
+        @Override
+        public void discard() {
+            store.deleteUnfinished(segment);
+        }
+
+        @Override
+        public void closed(PackedWriter writer) {
+            store.closed(segment, writer);
+        }
+    }
+
+    private final Sink sink;
     private final StoredSegment segment;
-    private final String stream;
     private final long count;
     private final BlockCodec codec;
     private final int blockBytes;
@@ -41,22 +94,18 @@ public final class PackedWriter {
     private long logicalBytes;
     private long nextOffset;
     private long storedBytes;
-    private long unconfirmedBytes;
     private boolean isClosed;
 
     PackedWriter(
-            PackedSegments store,
-            Wal wal,
+            Sink sink,
             StoredSegment segment,
             long count,
             BlockCodec codec,
             int blockBytes,
             TimeSlice slice) {
         this.slice = slice;
-        this.store = store;
-        this.wal = wal;
+        this.sink = sink;
         this.segment = segment;
-        this.stream = SegmentStreams.packedStreamOf(segment);
         this.count = count;
         this.codec = codec;
         this.blockBytes = blockBytes;
@@ -108,9 +157,8 @@ public final class PackedWriter {
         if (storesSummary()) {
             write(StoredBlock.summary(codec, summary));
         }
-        unconfirmedBytes = UNCONFIRMED_BYTES_MAX;
         write(index.encode(codec, count, (int) checksum.getValue()));
-        store.seal(segment);
+        sink.seal();
         close();
         return index.size(count);
     }
@@ -119,7 +167,7 @@ public final class PackedWriter {
     public synchronized void abort() {
         if (!isClosed) {
             try {
-                store.deleteUnfinished(segment);
+                sink.discard();
             } finally {
                 close();
             }
@@ -129,7 +177,7 @@ public final class PackedWriter {
     /** Refuses further writes, and leaves the stream to the caller. */
     synchronized void close() {
         isClosed = true;
-        store.closed(segment, this);
+        sink.closed(this);
     }
 
     /** The number of blocks of entries that are written. */
@@ -181,10 +229,10 @@ public final class PackedWriter {
         return stored;
     }
 
-    private ByteBuffer placed(StoredBlock stored) {
+    private StoredBlock placed(StoredBlock stored) {
         index.place(stored.bytes().length);
         checksum.update(stored.bytes());
-        return ByteBuffer.wrap(stored.bytes());
+        return stored;
     }
 
     private synchronized void write(StoredBlock stored) {
@@ -192,16 +240,9 @@ public final class PackedWriter {
             throw new SegmentStateException(segment + " was deleted while it was being written");
         }
         if (storedBytes == 0) {
-            var unused = wal.appendAsync(stream, placed(StoredBlock.header(codec, count)));
+            sink.write(placed(StoredBlock.header(codec, count)));
         }
         storedBytes += stored.bytes().length;
-        unconfirmedBytes += stored.bytes().length;
-        if (unconfirmedBytes < UNCONFIRMED_BYTES_MAX) {
-            // If this fails later, so does the whole log, and with it the seal.
-            var unused = wal.appendAsync(stream, placed(stored));
-        } else {
-            wal.append(stream, placed(stored));
-            unconfirmedBytes = 0;
-        }
+        sink.write(placed(stored));
     }
 }

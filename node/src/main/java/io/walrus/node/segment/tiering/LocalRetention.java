@@ -1,0 +1,265 @@
+package io.walrus.node.segment.tiering;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.Tiering;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.retention.FutureDates;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Ticker;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Drops the replicas of uploaded segments that exceed their topic's local retention. A partition's
+ * leader does this, one segment at a time, and only directly after it has found the object intact.
+ *
+ * <p>As in Kafka, -1 sets no limit, and -2 stands for the topic's whole retention. That removes a
+ * segment altogether, so neither value offloads anything. Any thread may call; nothing blocks.
+ */
+final class LocalRetention {
+
+    private static final System.Logger LOG = System.getLogger(LocalRetention.class.getName());
+
+    /** For this long after its upload, only the end of an object is read again. */
+    private static final long VERIFIED_MILLIS = 60_000;
+
+    private static final int VERIFIED_KEYS_MAX = 4_096;
+    private static final long RETRY_MILLIS = 2_000;
+
+    /** The oldest segment that may be offloaded, or else the time until there is one. */
+    private record Plan(Optional<SegmentMetadata> due, long waitMillis) {
+        static Plan waiting(long millis) {
+            return new Plan(Optional.empty(), millis);
+        }
+    }
+
+    private final TieringNode node;
+    private final Transfers transfers;
+    private final PartitionTurns turns;
+    private final RetryPause pause;
+    private final FutureDates futureDates;
+    private final SerialTask rounds = new SerialTask(this::offloadNext);
+    private final FailureLog failures = new FailureLog(() -> "offloading a segment");
+
+    /** When the latest uploads ended, oldest first. The lock guards this and the next field. */
+    private final Map<String, Long> endedMillis = new LinkedHashMap<>();
+
+    private Set<String> uploading = Set.of();
+
+    LocalRetention(TieringNode node, Transfers transfers) {
+        this.node = node;
+        this.transfers = transfers;
+        this.turns = new PartitionTurns(node, rounds::request);
+        this.pause = new RetryPause(node);
+        this.futureDates = new FutureDates(node.store().clock());
+    }
+
+    Ticker ticker() {
+        return turns.ticker();
+    }
+
+    synchronized void onChange(Tiering tiering) {
+        for (String key : uploading) {
+            if (!tiering.uploads().containsKey(key)) {
+                endedMillis.put(key, node.monotonicMillis());
+            }
+        }
+        uploading = tiering.uploads().keySet();
+        Iterator<String> oldest = endedMillis.keySet().iterator();
+        while (oldest.hasNext()
+                && (!isFresh(oldest.next()) || endedMillis.size() > VERIFIED_KEYS_MAX)) {
+            oldest.remove();
+        }
+    }
+
+    void onChange(ClusterMetadata view, String partition) {
+        turns.after(partition, planFor(view, partition).waitMillis());
+    }
+
+    private Plan planFor(ClusterMetadata view, String partition) {
+        return view.topic(partition)
+                .filter(topic -> topic.isTiered() && isResponsibleFor(topic))
+                .map(this::planFor)
+                .orElse(Plan.waiting(PartitionTurns.NEVER));
+    }
+
+    private boolean isResponsibleFor(TopicMetadata topic) {
+        int leader = topic.lastSegment().leaderNode();
+        return leader == node.self().nodeId()
+                || (!node.liveNodes().get().contains(leader) && node.isFirstLive());
+    }
+
+    private Plan planFor(TopicMetadata topic) {
+        long millisMax =
+                TopicSettings.number(topic.settings(), TopicSettings.LOCAL_RETENTION_MILLIS, -2);
+        long bytesMax =
+                TopicSettings.number(topic.settings(), TopicSettings.LOCAL_RETENTION_BYTES, -2);
+        if (millisMax < 0 && bytesMax < 0) {
+            return Plan.waiting(PartitionTurns.NEVER);
+        }
+        List<SegmentMetadata> local =
+                topic.segments().stream()
+                        .filter(row -> !row.isOffloaded() && !row.isGivenUp())
+                        .dropWhile(row -> !row.isUploaded())
+                        .toList();
+        if (local.isEmpty()) {
+            return Plan.waiting(PartitionTurns.NEVER);
+        }
+        boolean exceedsBytes =
+                bytesMax >= 0
+                        && local.stream().skip(1).mapToLong(row -> bytesOf(topic, row)).sum()
+                                >= bytesMax;
+        long waitMillis = exceedsBytes ? 0 : millisUntilAge(topic, local.get(0), millisMax);
+        return waitMillis == 0 ? new Plan(Optional.of(local.get(0)), 0) : Plan.waiting(waitMillis);
+    }
+
+    private long bytesOf(TopicMetadata topic, SegmentMetadata row) {
+        return row.size()
+                .map(SegmentSize::bytes)
+                .orElseGet(
+                        () ->
+                                node.store()
+                                        .packed()
+                                        .storedBytes(StoredSegment.of(topic, row.number())));
+    }
+
+    private long millisUntilAge(TopicMetadata topic, SegmentMetadata row, long millisMax) {
+        if (millisMax < 0) {
+            return PartitionTurns.NEVER;
+        }
+        ClusterClock clock = node.store().clock();
+        if (!clock.isConfirmed()) {
+            return RETRY_MILLIS;
+        }
+        SegmentSize size = row.size().orElse(SegmentSize.EMPTY);
+        if (size.newestMillis() > clock.earliestMillis()) {
+            var sizes = new HashMap<Integer, SegmentSize>();
+            topic.segments()
+                    .forEach(one -> one.size().ifPresent(known -> sizes.put(one.number(), known)));
+            size = futureDates.corrected(topic, sizes).getOrDefault(row.number(), size);
+        }
+        return Math.max(0, millisMax - Math.max(0, clock.earliestMillis() - size.newestMillis()));
+    }
+
+    private CompletionStage<?> offloadNext() {
+        if (transfers.isStopped() || pause.remainingMillis() > 0) {
+            ticker().requestAfter(pause.remainingMillis());
+            return CompletableFuture.completedStage(null);
+        }
+        String partition = turns.next().orElse(null);
+        if (partition == null) {
+            futureDates.keepOnly(node.view());
+            return CompletableFuture.completedStage(null);
+        }
+        rounds.request();
+        return CompletableFuture.completedStage(partition)
+                .thenCompose(this::takeTurn)
+                .exceptionally(failure -> failed(partition, failure))
+                .thenAccept(millis -> turns.after(partition, millis));
+    }
+
+    /** Returns the time until the partition's next turn. */
+    private CompletionStage<Long> takeTurn(String partition) {
+        ClusterMetadata view = node.view();
+        Plan plan = planFor(view, partition);
+        if (plan.due().isEmpty()) {
+            return CompletableFuture.completedStage(plan.waitMillis());
+        }
+        SegmentMetadata row = plan.due().get();
+        if (!isInCheckpoint(partition, row)) {
+            return node.checkpoint()
+                    .apply(view.topic(partition).orElseThrow())
+                    .thenApply(isSaved -> isInCheckpoint(partition, row) ? 0 : RETRY_MILLIS);
+        }
+        return isIntact(row)
+                .thenCompose(
+                        isIntact ->
+                                isIntact ? offload(partition, row) : markMissing(partition, row))
+                .thenRun(pause::succeeded)
+                .thenRun(failures::succeeded)
+                .thenApply(done -> 0L);
+    }
+
+    /** Otherwise the next idempotent append would have to read the producers from the store. */
+    private boolean isInCheckpoint(String partition, SegmentMetadata row) {
+        return row.generation() > 0
+                || row.number()
+                        < node.view()
+                                .topic(partition)
+                                .map(ProducerHistory::firstLackingIn)
+                                .orElse(0);
+    }
+
+    /** A single mismatch may be a fault of the network, so it is confirmed. */
+    private CompletionStage<Boolean> isIntact(SegmentMetadata row) {
+        RemoteCopy copy = row.remote().orElseThrow();
+        long count = row.count().orElseThrow();
+        return transfers
+                .isIntact(copy, count, !isFresh(copy.key()))
+                .thenCompose(
+                        isIntact ->
+                                isIntact
+                                        ? CompletableFuture.completedStage(true)
+                                        : transfers.isIntact(copy, count, true));
+    }
+
+    /** The settings may have changed while the object was being read. */
+    private CompletionStage<Void> offload(String partition, SegmentMetadata row) {
+        boolean isStillDue =
+                planFor(node.view(), partition)
+                        .due()
+                        .flatMap(SegmentMetadata::remote)
+                        .equals(row.remote());
+        return isStillDue
+                ? node.apply(
+                        new TieringCommand.Offload(
+                                new SegmentId(partition, row.number()),
+                                row.remote().orElseThrow().key()))
+                : CompletableFuture.completedStage(null);
+    }
+
+    private CompletionStage<Void> markMissing(String partition, SegmentMetadata row) {
+        String key = row.remote().orElseThrow().key();
+        return node.apply(
+                        new TieringCommand.MarkCopy(
+                                new SegmentId(partition, row.number()), key, true))
+                .thenRun(
+                        () ->
+                                LOG.log(
+                                        System.Logger.Level.WARNING,
+                                        "the object {0} of {1} is missing or damaged, and will be uploaded again",
+                                        key,
+                                        partition));
+    }
+
+    private long failed(String partition, Throwable failure) {
+        pause.failed();
+        if (!transfers.isStopped() && node.view().topic(partition).isPresent()) {
+            failures.failed(partition + ": " + Refusals.of(failure).message());
+        }
+        return RETRY_MILLIS;
+    }
+
+    private synchronized boolean isFresh(String key) {
+        Long ended = endedMillis.get(key);
+        return ended != null && node.monotonicMillis() - ended < VERIFIED_MILLIS;
+    }
+}

@@ -1,0 +1,85 @@
+package io.walrus.node.segment.tiering;
+
+import io.walrus.internal.store.StoreException;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.Tiering;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.replica.AppendLoad;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.storage.remote.RemoteStore.Lane;
+import io.walrus.node.task.Scheduler;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The parts of a node that {@link TieringWork} uses.
+ *
+ * @param liveNodes leaves out the draining nodes, although they may be running
+ * @param checkpoint tries to bring the producer checkpoint up to the open segment
+ * @param bufferBytesMax limits the buffers of concurrent uploads. One upload may always run
+ */
+public record TieringNode(
+        LeaseHolder self,
+        MetadataService metadata,
+        SegmentStore store,
+        Supplier<Set<Integer>> liveNodes,
+        Function<TopicMetadata, CompletionStage<Boolean>> checkpoint,
+        AppendLoad load,
+        long bufferBytesMax,
+        Scheduler scheduler) {
+
+    ClusterMetadata view() {
+        return metadata.view();
+    }
+
+    Tiering tiering() {
+        return view().tiering().orElseThrow();
+    }
+
+    long monotonicMillis() {
+        return store.clock().monotonicMillis();
+    }
+
+    /** Returns whether this node does the work that the whole cluster needs only once. */
+    boolean isFirstLive() {
+        Set<Integer> live = liveNodes.get();
+        return self.nodeId()
+                == (live.isEmpty() ? view().nodes().keySet() : live)
+                        .stream().min(Integer::compare).orElse(0);
+    }
+
+    <T> CompletionStage<T> call(RemoteStore.Call<T> call) {
+        return store.remote().call(Lane.BACKGROUND, call);
+    }
+
+    /** Reads a range, which is empty if a working store lacks the object. */
+    CompletionStage<byte[]> read(String key, long position, int length) {
+        return call(objects -> objects.read(key, position, length))
+                .exceptionallyCompose(
+                        failure ->
+                                StoreException.is(StoreException.Kind.NOT_FOUND, failure)
+                                        ? CompletableFuture.completedStage(new byte[0])
+                                        : CompletableFuture.failedStage(failure));
+    }
+
+    CompletionStage<Void> delete(String key) {
+        return call(objects -> {
+                    objects.delete(key);
+                    return key;
+                })
+                .thenAccept(deleted -> {});
+    }
+
+    /** Fails unless the command is known to be applied. */
+    CompletionStage<Void> apply(MetadataCommand command) {
+        return Refusals.applied(metadata.propose(command), "the change will be proposed again");
+    }
+}

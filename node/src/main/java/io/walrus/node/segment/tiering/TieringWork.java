@@ -1,0 +1,61 @@
+package io.walrus.node.segment.tiering;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.Tiering;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
+import io.walrus.node.task.Ticker;
+import java.util.List;
+import java.util.Map;
+
+/** A node's background work for the object store. Any thread may call; nothing blocks. */
+public final class TieringWork {
+
+    private final Transfers transfers;
+    private final Uploads uploads;
+    private final Uploader uploader;
+    private final LocalRetention retention;
+    private final GarbageDeletion garbage;
+    private volatile boolean hasStore;
+
+    public TieringWork(TieringNode node) {
+        this.transfers = new Transfers(node);
+        this.uploads = new Uploads(node);
+        this.uploader = new Uploader(node, uploads, transfers);
+        this.retention = new LocalRetention(node, transfers);
+        this.garbage = new GarbageDeletion(node);
+    }
+
+    public Uploads uploads() {
+        return uploads;
+    }
+
+    public List<Ticker> tickers() {
+        return List.of(uploads.ticker(), uploader.ticker(), retention.ticker(), garbage.ticker());
+    }
+
+    /** Takes one change at a time. */
+    public void onChange(ViewChange change) {
+        ClusterMetadata view = change.view();
+        Tiering tiering = view.tiering().orElse(null);
+        if (tiering == null) {
+            return;
+        }
+        uploads.onChange(tiering);
+        retention.onChange(tiering);
+        garbage.onChange(tiering);
+        Map<String, TopicMetadata> all = view.topics();
+        // Topics may have opted in before the cluster had a store.
+        for (String name : change.topics().filter(some -> hasStore).orElseGet(all::keySet)) {
+            uploader.onChange(view, name);
+            retention.onChange(view, name);
+        }
+        hasStore = true;
+    }
+
+    /** Ends the running work after its next step. */
+    public void stop() {
+        transfers.stop();
+        garbage.stop();
+    }
+}

@@ -1,0 +1,211 @@
+package io.walrus.node.segment.tiering;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.replica.AppendLoad;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.copy.SealedProducers;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.ObjectCheck;
+import io.walrus.node.storage.packed.ObjectEncoder;
+import io.walrus.node.storage.producer.SegmentSummary;
+import io.walrus.node.task.Stages;
+import io.walrus.node.task.Throttle;
+import io.walrus.node.task.TimeSlice;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes and verifies the objects of segments, at a total rate that follows the node's appends.
+ * Storage workers read the disk, and never wait for the store. Any thread may call; nothing blocks.
+ */
+final class Transfers {
+
+    private static final long BYTES_PER_SECOND = 32 << 20;
+    private static final int IDLE_SPEEDUP = 16;
+
+    /** Verifying needs neither the disk nor a codec. */
+    private static final int VERIFY_SPEEDUP = 4;
+
+    /** Blocks are handed to the store's threads in pieces of this size. */
+    private static final int WRITE_BYTES = 256 << 10;
+
+    private final TieringNode node;
+    private final SegmentStore store;
+    private final Throttle throttle;
+    private volatile boolean isStopped;
+
+    Transfers(TieringNode node) {
+        this.node = node;
+        this.store = node.store();
+        this.throttle = new Throttle(node.scheduler(), BYTES_PER_SECOND);
+    }
+
+    /**
+     * Writes and verifies the object of a stable segment, and returns the command that publishes
+     * it.
+     */
+    CompletionStage<MetadataCommand> write(TopicMetadata topic, int number, String key) {
+        StoredSegment segment = StoredSegment.of(topic, number);
+        return summaryOf(segment, topic.segment(number).orElseThrow().count().orElseThrow())
+                .thenCompose(
+                        summary ->
+                                onWorker(
+                                        segment,
+                                        0,
+                                        () -> store.packed().encoder(topic, number, summary)))
+                .thenCompose(encoder -> new Write(segment, key, encoder).run());
+    }
+
+    /** Returns false if the object is missing or damaged, and fails during an outage. */
+    CompletionStage<Boolean> isIntact(RemoteCopy copy, long count, boolean readsAll) {
+        var check = new ObjectCheck(copy, count, readsAll);
+        return Stages.repeat(() -> checkRange(copy.key(), check)).thenApply(done -> check.finish());
+    }
+
+    void stop() {
+        isStopped = true;
+    }
+
+    boolean isStopped() {
+        return isStopped;
+    }
+
+    private CompletionStage<Boolean> checkRange(String key, ObjectCheck check) {
+        requireRunning();
+        return pauseFor(check.length() / VERIFY_SPEEDUP)
+                .thenCompose(over -> node.read(key, check.position(), check.length()))
+                .thenCompose(range -> store.onWorker(() -> check.add(range)));
+    }
+
+    private CompletionStage<Optional<SegmentSummary>> summaryOf(StoredSegment segment, long count) {
+        if (segment.generation() > 0) {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+        SealedProducers sealed = store.replicas().producers();
+        return sealed.of(segment, count)
+                .thenCombine(
+                        sealed.transactionsOf(segment, count),
+                        (producers, transactions) ->
+                                Optional.of(
+                                        new SegmentSummary(
+                                                Buffer.buffer(producers), transactions)));
+    }
+
+    /** One object on its way to the store. Its steps run one after the other. */
+    private final class Write {
+        private final StoredSegment segment;
+        private final String key;
+        private final ObjectEncoder encoder;
+        private final TimeSlice slice = new TimeSlice(node.scheduler());
+        private ObjectStore.@Nullable Upload upload;
+
+        Write(StoredSegment segment, String key, ObjectEncoder encoder) {
+            this.segment = segment;
+            this.key = key;
+            this.encoder = encoder;
+        }
+
+        CompletionStage<MetadataCommand> run() {
+            return Stages.repeat(this::step)
+                    .exceptionallyCompose(this::discard)
+                    .thenCompose(written -> verify());
+        }
+
+        private CompletionStage<Boolean> step() {
+            if (encoder.isFinished() || encoder.pendingBytes() >= WRITE_BYTES) {
+                return node.call(this::send);
+            }
+            return onWorker(segment, encoder.nextOffset(), this::encode)
+                    .thenCompose(Transfers.this::pauseFor)
+                    .thenApply(over -> true);
+        }
+
+        private long encode() {
+            requireWanted();
+            slice.yieldIfOver();
+            return encoder.step();
+        }
+
+        /** Returns whether more bytes follow. */
+        private boolean send(ObjectStore objects) throws IOException {
+            requireWanted();
+            if (upload == null) {
+                upload = objects.create(key);
+            }
+            upload.write(encoder.take());
+            if (!encoder.isFinished()) {
+                return true;
+            }
+            try (ObjectStore.Upload complete = upload) {
+                upload = null;
+                complete.commit();
+            }
+            return false;
+        }
+
+        private CompletionStage<Void> discard(Throwable failure) {
+            ObjectStore.Upload unfinished = upload;
+            if (unfinished == null) {
+                return CompletableFuture.failedStage(failure);
+            }
+            return node.call(
+                            objects -> {
+                                unfinished.close();
+                                return key;
+                            })
+                    .handle((closed, alsoFailed) -> failure)
+                    .thenCompose(CompletableFuture::failedStage);
+        }
+
+        private CompletionStage<MetadataCommand> verify() {
+            RemoteCopy copy = encoder.copyAt(key);
+            return isIntact(copy, encoder.size().entries(), true)
+                    .thenAccept(isIntact -> Uploads.requireIntact(key, isIntact))
+                    .thenApply(
+                            verified ->
+                                    new TieringCommand.PublishUpload(
+                                            segment.id(), copy, encoder.size()));
+        }
+
+        private void requireWanted() {
+            requireRunning();
+            ClusterMetadata view = node.view();
+            if (!node.tiering().uploads().containsKey(key)
+                    || segment.knownIn(view).isEmpty()
+                    || !segment.topic().knownIn(view).orElseThrow().isTiered()) {
+                throw Reason.CHANGED.refusal("the upload of " + segment + " is no longer needed");
+            }
+        }
+    }
+
+    /** Damage that the read finds is repaired, and meanwhile another holder uploads the segment. */
+    private <T> CompletionStage<T> onWorker(StoredSegment segment, long offset, Supplier<T> read) {
+        return store.onWorker(() -> store.replicas().read(segment, offset, read));
+    }
+
+    private CompletionStage<Void> pauseFor(long bytes) {
+        AppendLoad load = node.load();
+        return throttle.after(
+                load.isIdle()
+                        ? bytes / IDLE_SPEEDUP
+                        : load.costToStayAhead(
+                                load.costOf(bytes, BYTES_PER_SECOND), BYTES_PER_SECOND));
+    }
+
+    private void requireRunning() {
+        if (isStopped) {
+            throw Reason.CHANGED.refusal("the node is stopping");
+        }
+    }
+}

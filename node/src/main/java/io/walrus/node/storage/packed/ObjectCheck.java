@@ -1,0 +1,78 @@
+package io.walrus.node.storage.packed;
+
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.wal.WalException;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/**
+ * Compares a segment's object with its checksums, one range after the other. One thread at a time.
+ */
+public final class ObjectCheck {
+
+    private static final int RANGE_BYTES = 8 << 20;
+
+    private final long bytes;
+    private final long count;
+    private final boolean isWhole;
+    private final long tailPosition;
+    private final ByteBuffer tail;
+    private final CRC32C checksum = new CRC32C();
+    private long position;
+
+    /**
+     * @param count the segment's range of offsets
+     * @param isWhole false checks only the summary and the index
+     */
+    public ObjectCheck(RemoteCopy copy, long count, boolean isWhole) {
+        this.bytes = copy.bytes();
+        this.count = count;
+        this.isWhole = isWhole;
+        this.tailPosition = bytes - copy.tailBytes();
+        this.tail = ByteBuffer.allocate(copy.tailBytes());
+        this.position = isWhole ? 0 : tailPosition;
+    }
+
+    /** The start of the next range. */
+    public long position() {
+        return position;
+    }
+
+    /** The length of the next range. */
+    public int length() {
+        return (int) Math.min(RANGE_BYTES, bytes - position);
+    }
+
+    /** Takes the next range, and returns whether another one is needed. */
+    public boolean add(byte[] range) {
+        if (range.length != length()) {
+            return false;
+        }
+        int beforeTail = (int) Math.max(0, Math.min(range.length, tailPosition - position));
+        checksum.update(range, 0, beforeTail);
+        tail.put(range, beforeTail, range.length - beforeTail);
+        position += range.length;
+        return position < bytes;
+    }
+
+    /** Returns whether the object is intact. Call it once, after the last range. */
+    public boolean finish() {
+        try {
+            return position == bytes && matches(PackedFooter.endOf(tail.array()));
+        } catch (WalException malformed) {
+            return false;
+        }
+    }
+
+    private boolean matches(PackedFooter footer) {
+        long summaryBytes = footer.indexPosition() - tailPosition;
+        if (summaryBytes <= 0 || summaryBytes >= tail.capacity() || footer.count() != count) {
+            return false;
+        }
+        int indexAt = (int) summaryBytes;
+        StoredBlock.copyOf(tail.slice(0, indexAt)).require(StoredBlock.SUMMARY);
+        PackedIndex.decode(StoredBlock.copyOf(tail.slice(indexAt, tail.capacity() - indexAt)));
+        checksum.update(tail.slice(0, indexAt));
+        return !isWhole || footer.checksum() == (int) checksum.getValue();
+    }
+}

@@ -1,0 +1,352 @@
+package io.walrus.node.segment.tiering;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.internal.store.DirectoryStore;
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.Outcome;
+import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.ProducerCheckpoint;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.Replica;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.Tiering;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.metadata.ViewChange;
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.replica.AppendLoad;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.engine.StorageObserver;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.PackOptions;
+import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.storage.producer.ProducerHistoryFormat;
+import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.storage.write.StorageOptions;
+import io.walrus.node.task.ManualScheduler;
+import io.walrus.wal.Backend;
+import io.walrus.wal.FsyncPolicy;
+import io.walrus.wal.Wal;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Nodes with real logs, metadata rules and a directory for objects, all on the test's thread and
+ * clock.
+ */
+final class TieredNodes implements AutoCloseable {
+
+    static final String TOPIC = "orders";
+
+    /** Runs before each request of a node: a read, a commit or a deletion. */
+    interface Fault {
+        void before(int node, String request) throws IOException;
+    }
+
+    final FakeMetadata metadata = new FakeMetadata();
+    final Set<Integer> live = new TreeSet<>();
+
+    /** The nodes whose requests to the store do not begin. */
+    final Set<Integer> stalled = new TreeSet<>();
+
+    final List<String> requests = new ArrayList<>();
+    final ObjectStore objects;
+    Fault fault = (node, request) -> {};
+    boolean savesProducers = true;
+    long appendedBytesPerStep;
+
+    private final ManualScheduler timers = new ManualScheduler();
+    private final List<SegmentStore> stores = new ArrayList<>();
+    private final List<TieringWork> work = new ArrayList<>();
+    private ClusterMetadata reported = ClusterMetadata.EMPTY;
+    private long appendedBytes;
+
+    TieredNodes(Path dir, int count) throws IOException {
+        objects = new DirectoryStore(dir.resolve("objects"));
+        objects.create(RemoteStore.markerOf("own"), new byte[1]);
+        apply(new MetadataCommand.FoundCluster("cluster", 1, 1));
+        for (int id = 1; id <= count; id++) {
+            register(id, 1);
+            live.add(id);
+            start(dir.resolve("node-" + id), id);
+        }
+        apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.SAFEGUARDS));
+        apply(new TieringCommand.UseObjectStore("objects", "own"));
+        create(TOPIC);
+    }
+
+    void register(int id, long boot) {
+        apply(
+                new MetadataCommand.RegisterNode(
+                        new NodeMetadata(id, "h:" + id, "h", id, "store-" + id, boot),
+                        boot == 1 ? "" : "store-" + id));
+    }
+
+    private void start(Path dir, int id) {
+        var options =
+                new StorageOptions(
+                        dir,
+                        FsyncPolicy.none(),
+                        1_000,
+                        1 << 20,
+                        1,
+                        Backend.AUTO,
+                        new PackOptions(0, 64 << 10, 0, 100, true));
+        var store =
+                new SegmentStore(
+                        options,
+                        (segment, epoch) -> true,
+                        full -> {},
+                        StorageObserver.NONE,
+                        timers);
+        store.open(Runnable::run, Wal::open);
+        store.remote()
+                .connect(
+                        new RemoteStore.Setup(
+                                "",
+                                location -> new Faulty(id),
+                                lane -> task -> send(id, task),
+                                metadata::view,
+                                new Random(id)));
+        var started =
+                new TieringWork(
+                        new TieringNode(
+                                new LeaseHolder(id, "store-" + id, 1),
+                                metadata,
+                                store,
+                                () -> live,
+                                this::checkpoint,
+                                new AppendLoad(timers, () -> appendedBytes),
+                                16 << 20,
+                                timers));
+        started.tickers().forEach(ticker -> ticker.start(timers, 500));
+        stores.add(store);
+        work.add(started);
+    }
+
+    private void send(int id, Runnable task) {
+        timers.schedule(
+                10,
+                () -> {
+                    if (stalled.contains(id)) {
+                        send(id, task);
+                    } else {
+                        task.run();
+                    }
+                });
+    }
+
+    private CompletionStage<Boolean> checkpoint(TopicMetadata topic) {
+        if (savesProducers) {
+            apply(
+                    new PartitionCommand.CheckpointProducers(
+                            topic.name(),
+                            topic.id(),
+                            ProducerCheckpoint.of(
+                                    topic.lastSegment().number() - 1,
+                                    ProducerHistoryFormat.encode(ProducerHistory.NONE))));
+        }
+        return CompletableFuture.completedStage(savesProducers);
+    }
+
+    void create(String name) {
+        apply(new MetadataCommand.CreateTopic(name, MetadataCommand.Placement.single(1)));
+        set(name, TopicSettings.REMOTE_STORAGE, "true");
+    }
+
+    void set(String name, String setting, String value) {
+        apply(
+                new PartitionCommand.ChangeSettings(
+                        name,
+                        topic(name).id(),
+                        new TreeMap<>(Map.of(setting, value)),
+                        new TreeSet<>()));
+    }
+
+    StoredSegment seal(String name) {
+        return seal(name, List.of(ByteBuffer.allocate(1_000)), 1);
+    }
+
+    /** Stores entries on all nodes, and seals the open segment with the given count. */
+    StoredSegment seal(String name, List<ByteBuffer> entries, long count) {
+        TopicMetadata topic = topic(name);
+        StoredSegment segment = StoredSegment.of(topic, topic.lastSegment().number());
+        for (SegmentStore store : stores) {
+            get(
+                    store.replicas()
+                            .copy(
+                                    segment,
+                                    0,
+                                    entries.stream().map(ByteBuffer::duplicate).toList(),
+                                    Instant.ofEpochMilli(timers.currentTimeMillis())));
+            get(store.replicas().seal(segment, count));
+        }
+        apply(
+                new MetadataCommand.SealReplicated(
+                        segment.id(),
+                        topic.epoch(),
+                        "store-1",
+                        count,
+                        CursorPosition.START,
+                        Optional.of(MetadataCommand.Placement.single(1)),
+                        topic.lastSegment().copies()));
+        for (int id = 2; id <= stores.size(); id++) {
+            apply(
+                    new MetadataCommand.ChangeReplica(
+                            segment.id(), topic.id(), new Replica(id, "store-" + id), true));
+        }
+        return segment;
+    }
+
+    void runFor(long millis) {
+        for (long passed = 0; passed < millis; passed += 10) {
+            if (metadata.view().version() != reported.version()) {
+                sweep();
+            }
+            appendedBytes += appendedBytesPerStep;
+            timers.advance(10);
+        }
+    }
+
+    void sweep() {
+        reported = metadata.view();
+        work.forEach(one -> one.onChange(ViewChange.whole(reported)));
+    }
+
+    void apply(MetadataCommand command) {
+        assertThat(metadata.apply(command)).isInstanceOf(Outcome.Applied.class);
+    }
+
+    boolean hasTimers() {
+        return !timers.isIdle();
+    }
+
+    SegmentStore store(int id) {
+        return stores.get(id - 1);
+    }
+
+    Uploads uploads() {
+        return work.get(0).uploads();
+    }
+
+    TopicMetadata topic(String name) {
+        return metadata.view().topic(name).orElseThrow();
+    }
+
+    SegmentMetadata row(int number) {
+        return topic(TOPIC).segment(number).orElseThrow();
+    }
+
+    RemoteCopy copy(int number) {
+        return row(number).remote().orElseThrow();
+    }
+
+    Tiering tiering() {
+        return metadata.view().tiering().orElseThrow();
+    }
+
+    List<Tiering.Upload> begun() {
+        return metadata.proposed().stream()
+                .filter(TieringCommand.BeginUpload.class::isInstance)
+                .map(command -> ((TieringCommand.BeginUpload) command).upload())
+                .toList();
+    }
+
+    List<String> keys() throws IOException {
+        return objects.list("").stream()
+                .map(ObjectStore.Item::key)
+                .filter(key -> !key.endsWith("/cluster"))
+                .toList();
+    }
+
+    static <T> T get(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().orTimeout(1, TimeUnit.MINUTES).join();
+    }
+
+    @Override
+    public void close() {
+        stores.forEach(SegmentStore::close);
+    }
+
+    private final class Faulty implements ObjectStore {
+        private final int node;
+
+        Faulty(int node) {
+            this.node = node;
+        }
+
+        private void before(String request) throws IOException {
+            requests.add(request);
+            fault.before(node, request);
+        }
+
+        @Override
+        public Upload create(String key) {
+            var written = new ByteArrayOutputStream();
+            return new Upload() {
+                @Override
+                public void write(byte[] bytes) {
+                    written.writeBytes(bytes);
+                }
+
+                @Override
+                public void commit() throws IOException {
+                    before("commit");
+                    objects.create(key, written.toByteArray());
+                }
+
+                @Override
+                public void close() {}
+            };
+        }
+
+        @Override
+        public void replace(String key, byte[] bytes) throws IOException {
+            objects.replace(key, bytes);
+        }
+
+        @Override
+        public byte[] read(String key, long position, int length) throws IOException {
+            if (!key.endsWith("/cluster")) {
+                before("read");
+            }
+            return objects.read(key, position, length);
+        }
+
+        @Override
+        public List<Item> list(String prefix) throws IOException {
+            return objects.list(prefix);
+        }
+
+        @Override
+        public void delete(String key) throws IOException {
+            before("delete");
+            objects.delete(key);
+        }
+
+        @Override
+        public void close() {}
+    }
+}
